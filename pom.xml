@@ -10,6 +10,7 @@
 
   <modules>
     <module>proto</module>
+    <module>kv-s3</module>
     <module>raft</module>
     <module>kv-node</module>
     <module>kv-server</module>
@@ -51,6 +52,8 @@
     <gson.version>2.14.0</gson.version>
     <!-- Of kv-server alone. It is not managed, so that Spring Boot's modules keep Boot's version. -->
     <snakeyaml.version>2.7</snakeyaml.version>
+    <!-- Of kv-s3 alone. -->
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->
     <spring-boot.version>4.2.0</spring-boot.version>
     <spring-boot3.version>3.5.16</spring-boot3.version>

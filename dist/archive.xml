@@ -35,6 +35,12 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <directory>../kv-s3/target/s3</directory>
+      <outputDirectory>lib/s3</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>../monitoring</directory>
       <outputDirectory>monitoring</outputDirectory>
       <includes>

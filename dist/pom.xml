@@ -30,6 +30,11 @@
       <artifactId>kv-cli</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <dependency>
+      <groupId>raftkv</groupId>
+      <artifactId>kv-s3</artifactId>
+      <version>${project.version}</version>
+    </dependency>
   </dependencies>
 
   <build>

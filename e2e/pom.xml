@@ -41,6 +41,19 @@
       <artifactId>kv-cli</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- For the layer rules. Only processes load the SDK. -->
+    <dependency>
+      <groupId>raftkv</groupId>
+      <artifactId>kv-s3</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
     <dependency>
       <groupId>raftkv</groupId>
       <artifactId>simulation</artifactId>

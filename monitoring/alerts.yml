@@ -69,6 +69,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The archive has a gap or a damaged file, or records no times"
+      - alert: RaftkvCopyBehind
+        expr: max without (instance, problem) (raftkv_cluster_problem{problem="copy_behind"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The off-site copy is more than a minute behind"
 
       # The remaining rules use each node's own metrics.
       - alert: RaftkvNoLeader

@@ -326,7 +326,14 @@ tests:
       - {series: 'raftkv_cluster_problem{problem="backup_overdue",instance="kv2:9101",job="raftkv"}', values: '1x20'}
       - {series: 'raftkv_cluster_problem{problem="archive_behind",instance="kv1:9101",job="raftkv"}', values: '1x2 stale _x6 1x10'}
       - {series: 'raftkv_cluster_problem{problem="archive_incomplete",instance="kv1:9101",job="raftkv"}', values: '1x20'}
+      - {series: 'raftkv_cluster_problem{problem="copy_behind",instance="kv1:9101",job="raftkv"}', values: '1x20'}
     alert_rule_test:
+      - {eval_time: 4m, alertname: RaftkvCopyBehind, exp_alerts: []}
+      - eval_time: 8m
+        alertname: RaftkvCopyBehind
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "The off-site copy is more than a minute behind"}
       - eval_time: 8m
         alertname: RaftkvArchiveIncomplete
         exp_alerts:

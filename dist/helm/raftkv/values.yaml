@@ -51,11 +51,35 @@ backup:
   size: 50Gi
   className: ""
   existingClaim: "" # used instead of a new volume
+  # Also keeps a copy at s3://BUCKET/PREFIX.
+  copyTo: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 512Mi}
 
-# The pods mount their volumes but run no node, so that you can restore a backup.
+# How backups and a restore reach a bucket.
+s3:
+  # A Secret whose keys become variables: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, AWS_ENDPOINT_URL.
+  secret: ""
+  # Instead of keys: a service account that has a role.
+  serviceAccount: ""
+  # A Secret whose ca.crt has issued the server's certificate.
+  caSecret: ""
+
+# `helm install` restores the data before it starts the nodes. It does so once: upgrades ignore these values.
+restore:
+  # An s3:// URL, or a path in `claim`.
+  from: ""
+  # An index or a time, for an archive.
+  until: ""
+  # The volume that has the source: NAME-backup, or data-NAME-N of a surviving pod.
+  claim: ""
+  # Allows the nodes' volumes to have data, which is moved aside.
+  replace: false
+  # Further options of `kv-server restore`, such as --uncommitted.
+  options: []
+
+# The pods mount their volumes but run no node, so that you can inspect the files.
 maintenance: false
 
 # OnDelete changes no running pod, so that you can give a change to a broken pod first.

@@ -78,6 +78,46 @@ securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
+{{/* The parts of a pod that reaches a bucket. With --reuse-values, a release of an earlier chart has no s3 values. */}}
+{{- define "raftkv.s3Pod" -}}
+{{- with (.Values.s3).serviceAccount }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- end }}
+
+{{- define "raftkv.s3Container" -}}
+{{- with (.Values.s3).secret }}
+envFrom: [{secretRef: {name: {{ quote . }}}}]
+{{- end }}
+{{- end }}
+
+{{- define "raftkv.s3Env" -}}
+{{- if (.Values.s3).caSecret }}
+- {name: AWS_CA_BUNDLE, value: /s3/ca.crt}
+{{- end }}
+{{- end }}
+
+{{- define "raftkv.s3Mounts" -}}
+{{- if (.Values.s3).caSecret }}
+- {name: s3, mountPath: /s3, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "raftkv.s3Volumes" -}}
+{{- with (.Values.s3).caSecret }}
+- {name: s3, secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}}
+{{- end }}
+{{- end }}
+
+{{/* The volume of a node. */}}
+{{- define "raftkv.claimSpec" -}}
+accessModes: [ReadWriteOnce]
+{{- with .Values.storage.className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources: {requests: {storage: {{ .Values.storage.size }}}}
+{{- end }}
+
 {{/* A command that only waits. As PID 1, sleep alone would ignore SIGTERM. */}}
 {{- define "raftkv.idle" -}}
 [sh, -c, "trap 'kill $!' TERM; sleep infinity & wait"]
@@ -87,6 +127,9 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{- define "raftkv.validate" -}}
 {{- if lt (int .Values.replicas) (int .Values.founders) }}
 {{- fail (printf "replicas (%v) must be at least founders (%v)" .Values.replicas .Values.founders) }}
+{{- end }}
+{{- if and .Values.backup.copyTo (not (or .Values.backup.enabled .Values.backup.follow)) }}
+{{- fail "backup.copyTo needs backup.follow=true or backup.enabled=true" }}
 {{- end }}
 {{- /* The name of a CronJob, NAME-backup, may have 52 characters. */}}
 {{- if not (regexMatch "^[a-z][-a-z0-9]{0,44}$" .Release.Name) }}

@@ -80,7 +80,7 @@ spec:
         - {name: KV_HTTP_PORT, value: "9101"}
         - {name: KV_HTTP_LISTEN, value: 0.0.0.0}
         {{- if .Values.maintenance }}
-        # The restore procedure checks this.
+        # Tells a script that no node runs in this pod.
         - {name: MAINTENANCE, value: "yes"}
         {{- end }}
         {{- if .Values.tls.enabled }}

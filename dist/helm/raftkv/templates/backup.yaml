@@ -10,6 +10,7 @@ metadata:
     app.kubernetes.io/component: backup
 spec:
   {{- include "raftkv.pod" . | nindent 2 }}
+  {{- include "raftkv.s3Pod" . | indent 2 }}
   restartPolicy: {{ if or .Values.backup.follow .Values.maintenance }}Always{{ else }}Never{{ end }}
   containers:
     - name: backup
@@ -21,7 +22,12 @@ spec:
       {{- else }}
       command: [kv-cli, backup, --keep, {{ quote .Values.backup.keep }}, /backups]
       {{- end }}
+      {{- if and .Values.backup.copyTo (not .Values.maintenance) }}
+      args: [--copy-to, {{ quote .Values.backup.copyTo }}]
+      {{- end }}
+      {{- include "raftkv.s3Container" . | indent 6 }}
       env:
+        {{- include "raftkv.s3Env" . | indent 8 }}
         - {name: KV_ENDPOINTS, value: "{{ include "raftkv.endpoints" . }}"}
         {{- if .Values.tls.enabled }}
         - {name: KV_TLS_CA, value: /tls/ca.crt}
@@ -30,12 +36,14 @@ spec:
         {{- end }}
       resources: {{- toYaml .Values.backup.resources | nindent 8 }}
       volumeMounts:
+        {{- include "raftkv.s3Mounts" . | indent 8 }}
         - {name: backups, mountPath: /backups}
         - {name: tmp, mountPath: /tmp}
         {{- if .Values.tls.enabled }}
         - {name: tls, mountPath: /tls, readOnly: true}
         {{- end }}
   volumes:
+    {{- include "raftkv.s3Volumes" . | indent 4 }}
     - {name: backups, persistentVolumeClaim: {claimName: {{ include "raftkv.backupClaim" . | quote }}}}
     - {name: tmp, emptyDir: {}}
     {{- if .Values.tls.enabled }}

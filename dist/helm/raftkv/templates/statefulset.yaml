@@ -27,9 +27,4 @@ spec:
   template: {{- include "raftkv.nodePod" . | nindent 4 }}
   volumeClaimTemplates:
     - metadata: {name: data}
-      spec:
-        accessModes: [ReadWriteOnce]
-        {{- with .Values.storage.className }}
-        storageClassName: {{ quote . }}
-        {{- end }}
-        resources: {requests: {storage: {{ .Values.storage.size }}}}
+      spec: {{- include "raftkv.claimSpec" . | nindent 8 }}

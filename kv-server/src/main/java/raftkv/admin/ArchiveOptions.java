@@ -1,10 +1,12 @@
 package raftkv.admin;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import raftkv.admin.ToolArguments.Wrong;
+import raftkv.archive.Archive;
 import raftkv.units.PointInTime;
 
 /**
@@ -14,10 +16,15 @@ import raftkv.units.PointInTime;
  * @param end the index at which the archive counts as ending; 0 for its real end
  * @param scratch the directory of the {@link ScratchFile}; null for the tool's default
  * @param cluster whose files to read; null if the directory must have those of only one
+ * @param remote where its files come from; null for a local archive
  */
 record ArchiveOptions(
-    @Nullable PointInTime until, long end, @Nullable Path scratch, @Nullable String cluster) {
-  static final ArchiveOptions NONE = new ArchiveOptions(null, 0, null, null);
+    @Nullable PointInTime until,
+    long end,
+    @Nullable Path scratch,
+    @Nullable String cluster,
+    Archive.@Nullable Remote remote) {
+  static final ArchiveOptions NONE = new ArchiveOptions(null, 0, null, null, null);
 
   static final String UNTIL = "--until";
   static final String END = "--end";
@@ -39,7 +46,7 @@ record ArchiveOptions(
         paramLabel = "DIR",
         description =
             "from an archive, where to keep large values meanwhile; needs room for one base backup"
-                + " and its log")
+                + " and its log, and as much again for the downloads from a bucket")
     @Nullable String scratch;
 
     @Option(
@@ -53,7 +60,8 @@ record ArchiveOptions(
           until == null ? null : pointOf(until, nowMillis),
           end,
           scratch == null ? null : ToolArguments.path(scratch),
-          cluster);
+          cluster,
+          null);
     }
 
     private static PointInTime pointOf(String text, long nowMillis) throws Wrong {
@@ -66,6 +74,20 @@ record ArchiveOptions(
         throw new Wrong(UNTIL + ": " + invalid.getMessage());
       }
     }
+  }
+
+  /** The options for a download, whose cluster is chosen. */
+  ArchiveOptions from(Archive.@Nullable Remote source) {
+    return new ArchiveOptions(
+        until, end, scratch, source == null ? null : source.clusterId(), source);
+  }
+
+  boolean isArchive(Path source) throws IOException {
+    return remote != null || Archive.isArchive(source);
+  }
+
+  Path scratchOr(Path otherwise) {
+    return scratch == null ? otherwise : scratch;
   }
 
   /** Throws if a point was chosen for a source that has only one state. */

@@ -2,6 +2,8 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -24,6 +26,7 @@ import raftkv.errors.StorageFailure;
 final class ArchiveReader {
   private final Path directory;
   private final @Nullable String cluster;
+  private final Archive.@Nullable Remote remote;
   private final Progress progress;
   private final Set<String> suspects = new HashSet<>();
   private final Set<String> checked = new HashSet<>();
@@ -38,12 +41,12 @@ final class ArchiveReader {
     void run() throws IOException;
   }
 
-  /** The cluster may be null if the directory has only one. */
-  ArchiveReader(Path directory, @Nullable String cluster, Progress progress) throws IOException {
+  ArchiveReader(Path directory, ArchiveOptions options, Progress progress) throws IOException {
     this.directory = directory;
-    this.cluster = cluster;
+    this.cluster = options.cluster();
+    this.remote = options.remote();
     this.progress = progress;
-    this.archive = Archive.survey(directory, Objects.requireNonNullElse(cluster, ""), suspects);
+    this.archive = survey();
     requireOneCluster();
   }
 
@@ -89,14 +92,45 @@ final class ArchiveReader {
         archive.log().stream()
             .filter(each -> each.lastIndex() > base.index() && each.firstIndex() <= index + 1)
             .toList();
-    progress.begin(
-        "checking the archive",
-        base.sizeBytes() + log.stream().mapToLong(Segment::sizeBytes).sum());
+    if (remote != null) {
+      download(base, log, index);
+    }
+    progress.begin("checking the archive", bytesOf(base, log));
     check(base.path(), () -> base.verify(progress::advance));
     for (Segment segment : log) {
       check(segment.path(), segment::lastMark);
       progress.advance(segment.sizeBytes());
     }
+  }
+
+  /**
+   * The newest log comes first, because a running archiver soon replaces it. One more segment on
+   * each side has the marks around the index.
+   */
+  private void download(Base base, List<Segment> log, long index) {
+    List<Path> files = new ArrayList<>(log.stream().map(Segment::path).toList());
+    Collections.reverse(files);
+    files.add(base.path());
+    archive.log().stream()
+        .filter(each -> each.lastIndex() <= index)
+        .reduce((older, newer) -> newer)
+        .ifPresent(before -> files.add(before.path()));
+    archive.log().stream()
+        .filter(each -> each.firstIndex() > index + 1)
+        .findFirst()
+        .ifPresent(after -> files.add(after.path()));
+    progress.begin("downloading", bytesOf(base, log));
+    for (Path file : files) {
+      try {
+        archive.fetch(file);
+      } catch (IOException damaged) {
+        suspects.add(String.valueOf(file.getFileName()));
+      }
+    }
+  }
+
+  private static long bytesOf(Base base, List<Segment> log) {
+    return base.sizeBytes() + log.stream().mapToLong(Segment::sizeBytes).sum();
   }
 
   /** The next survey reads a suspect itself, and reports what is wrong with it. */
@@ -112,13 +146,19 @@ final class ArchiveReader {
   }
 
   private void surveyAgain() throws IOException {
-    archive = Archive.survey(directory, Objects.requireNonNullElse(cluster, ""), suspects);
+    archive = survey();
     requireOneCluster();
+  }
+
+  private Archive survey() throws IOException {
+    return remote != null
+        ? Archive.survey(directory, remote, suspects)
+        : Archive.survey(directory, Objects.requireNonNullElse(cluster, ""), suspects);
   }
 
   private void requireOneCluster() throws IOException {
     List<String> ids = archive.clusterIds();
-    if (cluster == null ? ids.size() < 2 : ids.contains(cluster)) {
+    if (remote != null || (cluster == null ? ids.size() < 2 : ids.contains(cluster))) {
       return;
     }
     StringBuilder text = new StringBuilder(directory.toString());
@@ -131,7 +171,7 @@ final class ArchiveReader {
     throw new StorageFailure(ExitCode.USAGE, text.toString());
   }
 
-  private static String summary(Archive archive) throws IOException {
+  static String summary(Archive archive) throws IOException {
     if (archive.chains().isEmpty()) {
       return "has no base, only log such as " + archive.log().get(0).path();
     }

@@ -1,7 +1,6 @@
 package raftkv.admin;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,13 +44,13 @@ final class ArchiveSource implements RestoreSource {
   }
 
   static ArchiveSource read(RestoreRequest request, Progress progress, Consumer<String> notes)
-      throws IOException, ToolArguments.Wrong {
+      throws IOException {
     boolean withUsers = !request.flags().withoutUsers();
     RestorePoint point =
         RestorePoint.choose(request.source(), request.archive(), withUsers, progress, notes);
     long highest = point.archive().highestIndex();
-    requireNewIndexes(point, request.indexGap());
-    ArchiveSource source = read(point, withUsers, scratchDirectory(request), progress, notes);
+    Path scratch = request.archive().scratchOr(request.defaultScratch());
+    ArchiveSource source = read(point, withUsers, scratch, progress, notes);
     if (point.end() < highest) {
       source.report.add(
           ("warning: ignored entries " + (point.end() + 1) + " to " + highest + " after ")
@@ -87,18 +86,13 @@ final class ArchiveSource implements RestoreSource {
   }
 
   /** Another cluster in the directory may have been restored from this one, and needs a gap too. */
-  private static void requireNewIndexes(RestorePoint point, long gap) throws ToolArguments.Wrong {
+  @Override
+  public long usedIndex() {
     Archive archive = point.archive();
-    long unit = RestoreRequest.DEFAULT_GAP;
-    long used =
-        archive.clusterIds().stream()
-            .filter(id -> !id.equals(archive.clusterId()))
-            .mapToLong(id -> archive.of(id).highestIndex() + unit - 1)
-            .reduce(archive.highestIndex(), Math::max);
-    ToolArguments.check(
-        used < point.end() + gap,
-        "the archive also has later indexes, so fencing tokens would repeat: add --index-gap "
-            + ((used - point.end()) / unit + 1) * unit);
+    return archive.clusterIds().stream()
+        .filter(id -> !id.equals(archive.clusterId()))
+        .mapToLong(id -> archive.of(id).highestIndex() + RestoreRequest.DEFAULT_GAP - 1)
+        .reduce(archive.highestIndex(), Math::max);
   }
 
   /** A target in an older chain needs two replays. Only one of their states is held at a time. */
@@ -122,19 +116,6 @@ final class ArchiveSource implements RestoreSource {
         ArchiveReplay.run(chain, ArchiveReplay.NO_TARGET, index, scratch, progress)) {
       return replay.newestAuth();
     }
-  }
-
-  /** By default the file system of the new data directory, which need not exist yet. */
-  private static Path scratchDirectory(RestoreRequest request) {
-    Path chosen = request.archive().scratch();
-    if (chosen != null) {
-      return chosen;
-    }
-    Path directory = request.directory().toAbsolutePath();
-    while (!Files.isDirectory(directory) && directory.getParent() != null) {
-      directory = directory.getParent();
-    }
-    return directory;
   }
 
   @Override

@@ -8,14 +8,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import raftkv.admin.etcd.EtcdExport;
-import raftkv.archive.Archive;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.state.image.KvCapture;
@@ -36,6 +34,7 @@ final class ExportEtcdTool {
   private final PrintStream err;
   private final Progress progress;
   private final Consumer<Runnable> atExit;
+  private final Downloads downloads;
 
   @Command(sortOptions = false)
   private static final class Options {
@@ -43,8 +42,8 @@ final class ExportEtcdTool {
         paramLabel = "SOURCE",
         hideParamSyntax = true,
         description =
-            "a backup, an archive from 'kv-cli backup --follow', or the data directory of a stopped"
-                + " node")
+            "a backup, an archive from 'kv-cli backup --follow', the s3:// URL of a copy, or the"
+                + " data directory of a stopped node")
     List<String> sources = new ArrayList<>();
 
     @Option(
@@ -56,7 +55,13 @@ final class ExportEtcdTool {
     @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
   }
 
-  ExportEtcdTool(PrintStream out, PrintStream err, Progress progress, Consumer<Runnable> atExit) {
+  ExportEtcdTool(
+      PrintStream out,
+      PrintStream err,
+      Progress progress,
+      Consumer<Runnable> atExit,
+      Downloads downloads) {
+    this.downloads = downloads;
     this.out = out;
     this.err = err;
     this.progress = progress;
@@ -73,13 +78,14 @@ final class ExportEtcdTool {
   }
 
   private ExitCode run(Options options, long nowMillis) throws IOException, ToolArguments.Wrong {
-    Path input = ToolArguments.path(ToolArguments.onePath(options.sources, "SOURCE"));
+    String word = ToolArguments.onePath(options.sources, "SOURCE");
     ToolArguments.check(!options.output.isBlank(), "--output is required");
     Path path = ToolArguments.path(options.output);
     ArchiveOptions archive = options.archive.parse(0, nowMillis);
     try (OutputFile output = new OutputFile(path)) {
       atExit.accept(() -> interrupt(output));
-      try (RestoreSource source = read(input, archive, output.directory())) {
+      Downloads.Input input = downloads.resolve(word, archive, output.directory(), progress);
+      try (RestoreSource source = read(input.path(), input.options(), output.directory())) {
         progress.begin("sorting keys", 0);
         KvCapture state = source.takeState();
         EtcdExport export = new EtcdExport(state, source.auth(), newestRevision(source, state));
@@ -105,9 +111,9 @@ final class ExportEtcdTool {
       throw new StorageFailure(
           ExitCode.IDENTITY, input + " is already an etcd snapshot: give it to etcdutl as it is");
     }
-    if (Archive.isArchive(input)) {
+    if (options.isArchive(input)) {
       RestorePoint point = RestorePoint.choose(input, options, true, progress, this::note);
-      Path scratch = Objects.requireNonNullElse(options.scratch(), defaultScratch);
+      Path scratch = options.scratchOr(defaultScratch);
       RestoreSource archive = ArchiveSource.read(point, true, scratch, progress, this::note);
       archive.report().forEach(this::note);
       return archive;

@@ -9,13 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import raftkv.archive.Archive;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.export.ExportFormat;
@@ -31,13 +29,14 @@ import raftkv.values.ValueHandle;
  * does. A key with a lease gets only its mark, because loading it would make it permanent.
  */
 final class ExtractTool {
-  static final String USAGE = "kv-server extract FILE|ARCHIVE --prefix PREFIX > OUTPUT";
+  static final String USAGE = "kv-server extract FILE|ARCHIVE|URL --prefix PREFIX > OUTPUT";
 
   private static final int LISTED_LEASED_KEYS = 20;
 
   private final PrintStream out;
   private final PrintStream err;
   private final Progress progress;
+  private final Downloads downloads;
   private final StringBuilder leasedKeys = new StringBuilder();
   private long leased;
   private long written;
@@ -45,9 +44,10 @@ final class ExtractTool {
   @Command(sortOptions = false)
   private static final class Options {
     @Parameters(
-        paramLabel = "FILE|ARCHIVE",
+        paramLabel = "FILE|ARCHIVE|URL",
         hideParamSyntax = true,
-        description = "a backup, or an archive from 'kv-cli backup --follow'")
+        description =
+            "a backup, an archive from 'kv-cli backup --follow', or the s3:// URL of a copy")
     List<String> sources = new ArrayList<>();
 
     @Option(
@@ -59,7 +59,8 @@ final class ExtractTool {
     @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
   }
 
-  ExtractTool(PrintStream out, PrintStream err, Progress progress) {
+  ExtractTool(PrintStream out, PrintStream err, Progress progress, Downloads downloads) {
+    this.downloads = downloads;
     this.out = out;
     this.err = err;
     this.progress = progress;
@@ -77,7 +78,7 @@ final class ExtractTool {
   private ExitCode run(Options options, long nowMillis) throws IOException, ToolArguments.Wrong {
     // Written first: whatever fails, a reader sees an export without its end.
     println(ExportFormat.BEGIN);
-    Path source = ToolArguments.path(ToolArguments.onePath(options.sources, "FILE or ARCHIVE"));
+    String word = ToolArguments.onePath(options.sources, "FILE or ARCHIVE");
     String prefix = options.prefix;
     if (prefix == null) {
       throw new ToolArguments.Wrong("--prefix is required");
@@ -85,10 +86,13 @@ final class ExtractTool {
     byte[] begin = prefix.getBytes(StandardCharsets.UTF_8);
     KeyRange keys = KeyRange.prefix(Bytes.wrap(begin));
     println(ExportFormat.mark(ExportFormat.PREFIX, begin));
-    ArchiveOptions archive = options.archive.parse(0, nowMillis);
+    Downloads.Input input =
+        downloads.resolve(word, options.archive.parse(0, nowMillis), Tools.temporary(), progress);
+    Path source = input.path();
+    ArchiveOptions archive = input.options();
     ForeignInput.reject(source, progress);
     long index =
-        Archive.isArchive(source)
+        archive.isArchive(source)
             ? fromArchive(source, archive, keys)
             : fromBackup(source, archive, keys);
     println(ExportFormat.END);
@@ -123,9 +127,7 @@ final class ExtractTool {
       throws IOException {
     RestorePoint point = RestorePoint.choose(directory, options, false, progress, this::note);
     long index = point.target();
-    Path scratch =
-        Objects.requireNonNullElse(
-            options.scratch(), Path.of(System.getProperty("java.io.tmpdir")));
+    Path scratch = options.scratchOr(Tools.temporary());
     try (ArchiveReplay replay =
         ArchiveReplay.run(point.chainFor(index), index, index, scratch, progress)) {
       point.report(replay, this::note);

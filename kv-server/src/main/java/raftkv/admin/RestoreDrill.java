@@ -9,13 +9,14 @@ import raftkv.storage.DumpLine;
  * {@code verify --replay}: does what a restore of the archive's end does, up to the point where
  * that writes the data directory.
  */
-record RestoreDrill(Path archive, Path scratch) {
+record RestoreDrill(Path scratch) {
   /** Returns the result, or throws what the restore would. */
-  DumpLine run(String cluster, Progress progress) throws IOException {
+  DumpLine run(Downloads.Input input, String cluster, Progress progress) throws IOException {
     long startNanos = progress.nowNanos();
-    ArchiveOptions options = new ArchiveOptions(null, 0, scratch, cluster);
+    ArchiveOptions options =
+        new ArchiveOptions(null, 0, scratch, cluster, input.options().remote());
     // The check of all files has printed these warnings already.
-    RestorePoint point = RestorePoint.choose(archive, options, true, progress, warning -> {});
+    RestorePoint point = RestorePoint.choose(input.path(), options, true, progress, warning -> {});
     long end = point.target();
     try (ArchiveReplay replay =
         ArchiveReplay.run(point.chainFor(end), end, end, scratch, progress)) {

@@ -41,7 +41,7 @@ record RestorePoint(
       Progress progress,
       Consumer<String> notes)
       throws IOException {
-    ArchiveReader reader = new ArchiveReader(directory, options.cluster(), progress);
+    ArchiveReader reader = new ArchiveReader(directory, options, progress);
     try {
       RestorePoint point = choose(reader, options, needsEnd);
       if (point.archive.chains().isEmpty()) {

@@ -3,6 +3,7 @@ package raftkv.admin;
 import static raftkv.admin.ToolArguments.check;
 import static raftkv.admin.ToolArguments.path;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +17,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import raftkv.admin.ToolArguments.Wrong;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.bucket.BucketUrl;
 import raftkv.raft.NodeId;
 
 /**
@@ -47,11 +49,13 @@ record RestoreRequest(
       boolean keepLeases) {}
 
   static final String USAGE =
-      "kv-server restore FILE --id N --members IDS [--cluster WORD] --data-dir DIR";
+      "kv-server restore FILE|URL --config CONF [--replace], or with --id N --data-dir DIR";
 
   /** Takes the entries of a directory that are not known to be committed. */
   static final String UNCOMMITTED = "--uncommitted";
 
+  static final String REPLACE = "--replace";
+  static final String JOIN = "--join";
   static final String SKIP_DAMAGED = "--skip-damaged";
   static final String KEEP_LEASES = "--keep-leases";
 
@@ -68,14 +72,33 @@ record RestoreRequest(
 
   /** The words after {@code kv-server restore}, as typed. A flag may be repeated. */
   @Command(sortOptions = false)
-  private static final class Options {
+  static final class Options {
     @Parameters(
-        paramLabel = "FILE",
+        paramLabel = "FILE|URL",
         hideParamSyntax = true,
         description =
-            "a backup, an archive from 'kv-cli backup --follow', the data directory of a stopped"
-                + " node, or an etcd snapshot from 'etcdctl snapshot save'")
+            "a backup, an archive from 'kv-cli backup --follow', the s3:// URL of a copy, the data"
+                + " directory of a stopped node, or an etcd snapshot from 'etcdctl snapshot save'")
     List<String> sources = new ArrayList<>();
+
+    @Option(
+        names = "--config",
+        paramLabel = "CONF",
+        description =
+            "the node's configuration file, for its id and data directory; default: its variables")
+    @Nullable String config;
+
+    @Option(
+        names = REPLACE,
+        description = "once the restore has succeeded, move the old data into a subdirectory")
+    boolean replace;
+
+    @Option(
+        names = JOIN,
+        description =
+            "without FILE, on the other nodes: only move the old data into a subdirectory, so that"
+                + " the node joins the restored one")
+    boolean join;
 
     @Option(names = "--id", paramLabel = "N", description = "the node whose directory is created")
     String id = "";
@@ -83,7 +106,8 @@ record RestoreRequest(
     @Option(
         names = "--members",
         paramLabel = "IDS",
-        description = "the nodes that are restored; usually only --id, which the others then join")
+        description =
+            "the nodes that are restored; default: only this one, which the others then join")
     String members = "";
 
     @Option(
@@ -94,7 +118,7 @@ record RestoreRequest(
                 + " file")
     @Nullable String word;
 
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "a new or empty directory")
+    @Option(names = "--data-dir", paramLabel = "DIR", description = "the node's data directory")
     String directory = "";
 
     @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
@@ -146,37 +170,69 @@ record RestoreRequest(
         names = INDEX_GAP,
         paramLabel = "N",
         description =
-            "continue N indexes after the source; default and minimum 1000000000, the same on all"
-                + " members. When you restore a backup again, raise it so that the new cluster"
-                + " starts above all indexes and fencing tokens of the previous restore")
-    String gap = Long.toString(DEFAULT_GAP);
+            "continue N indexes after the source; at least 1000000000, the same on all members."
+                + " Default: above all clusters and restores that are recorded beside the source")
+    @Nullable String gap;
 
     @Mixin DryRun.Words dryRun = new DryRun.Words();
+
+    /** Parses the arguments after the tool's name, and adds what the node's options say. */
+    static Options parse(List<String> arguments, Surroundings.Configuration configuration)
+        throws Wrong {
+      Options options = ToolArguments.parse(new Options(), arguments);
+      if (options.join) {
+        check(options.sources.isEmpty(), JOIN + " takes no FILE or URL: only one node is restored");
+      } else {
+        ToolArguments.onePath(options.sources, "FILE");
+      }
+      check(!options.dryRun.isDryRun, DryRun.OPTION + " takes no value");
+      check(options.dryRun.etcdConfig == null, "--etcd-config needs " + DryRun.OPTION);
+      check(options.dryRun.accepted.isEmpty(), "--accept needs " + DryRun.OPTION);
+      if (options.config != null || options.id.isBlank()) {
+        options.complete(configuration.read(options.config));
+      }
+      check(!options.id.isBlank(), "--id is required, or --config");
+      check(!options.directory.isBlank(), "--data-dir is required");
+      return options;
+    }
+
+    private void complete(Surroundings.@Nullable ConfiguredNode node) throws Wrong {
+      if (node != null) {
+        check(
+            node.canRejoin() || members.contains(","),
+            "the node's configuration has 'peers' but no 'join', so empty nodes would not find the"
+                + " restored one: on every node, add 'join' with the addresses in 'peers'");
+        id = id.isBlank() ? Integer.toString(node.id()) : id;
+        directory = directory.isBlank() ? node.directory().toString() : directory;
+      }
+    }
+
+    NodeId self() throws Wrong {
+      return node("--id", id);
+    }
+
+    /** Whether a {@link Replacement} is used. Earlier releases' commands write directly. */
+    boolean isStaged() {
+      return replace || join || config != null || members.isBlank();
+    }
   }
 
   static Object options() {
     return new Options();
   }
 
-  /** Parses the arguments after the tool's name. */
-  static RestoreRequest parse(List<String> arguments, long nowMillis) throws Wrong {
-    Options options = ToolArguments.parse(new Options(), arguments);
-    String source = ToolArguments.onePath(options.sources, "FILE");
-    check(!options.dryRun.isDryRun, DryRun.OPTION + " takes no value");
-    check(options.dryRun.etcdConfig == null, "--etcd-config needs " + DryRun.OPTION);
-    check(options.dryRun.accepted.isEmpty(), "--accept needs " + DryRun.OPTION);
-    check(!options.id.isBlank(), "--id is required");
-    check(!options.members.isBlank(), "--members is required");
-    check(!options.directory.isBlank(), "--data-dir is required");
-    NodeId self = node("--id", options.id);
-    SortedSet<NodeId> members = members(options.members);
+  /** Checks the options. The source of a URL is still to be {@linkplain #reading resolved}. */
+  static RestoreRequest of(Options options, long nowMillis) throws Wrong {
+    String source = options.sources.get(0);
+    NodeId self = options.self();
+    SortedSet<NodeId> members = members(options.members.isBlank() ? options.id : options.members);
     check(members.contains(self), "--members does not contain --id " + self);
     // A single member has to agree with nobody, so each restore gives it a cluster of its own.
     String ownWord = members.size() == 1 ? "restored at " + nowMillis : "";
     String word = options.word == null ? ownWord : options.word;
     check(!word.isBlank(), "--cluster is required");
     return new RestoreRequest(
-        path(source),
+        path(BucketUrl.isUrl(source) ? "" : source),
         new Flags(
             isSet(options.uncommitted),
             isSet(options.skipDamaged),
@@ -187,8 +243,30 @@ record RestoreRequest(
         members,
         word,
         path(options.directory),
-        gap(options.gap),
+        options.gap == null ? DEFAULT_GAP : gap(options.gap),
         options.archive.parse(options.end == null ? 0 : end(options.end), nowMillis));
+  }
+
+  RestoreRequest reading(Downloads.Input input) {
+    return new RestoreRequest(
+        input.path(), flags, self, members, word, directory, indexGap, input.options());
+  }
+
+  RestoreRequest into(Path other) {
+    return new RestoreRequest(source, flags, self, members, word, other, indexGap, archive);
+  }
+
+  RestoreRequest withGap(long gap) {
+    return new RestoreRequest(source, flags, self, members, word, directory, gap, archive);
+  }
+
+  /** The file system of the new data directory, which need not exist yet. */
+  Path defaultScratch() {
+    Path existing = directory.toAbsolutePath();
+    while (!Files.isDirectory(existing) && existing.getParent() != null) {
+      existing = existing.getParent();
+    }
+    return existing;
   }
 
   private static boolean isSet(boolean[] flag) {

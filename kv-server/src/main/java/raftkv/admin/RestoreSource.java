@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
-import raftkv.archive.Archive;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.StateHash;
 import raftkv.raft.LogPosition;
@@ -34,7 +33,7 @@ interface RestoreSource extends AutoCloseable {
     if (request.flags().noChecksum() && !fromEtcd) {
       throw new ToolArguments.Wrong(EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
     }
-    boolean fromArchive = Archive.isArchive(source);
+    boolean fromArchive = request.archive().isArchive(source);
     if (!fromArchive) {
       request.archive().rejectPoints(source);
     }
@@ -88,6 +87,11 @@ interface RestoreSource extends AutoCloseable {
   /** The index from which the gap to the new cluster's indexes is counted. */
   default long endIndex() {
     return last().index();
+  }
+
+  /** The highest index that any cluster in the source's own files may have issued. */
+  default long usedIndex() {
+    return endIndex();
   }
 
   /** What the operator should know about the source once it is restored, line by line. */

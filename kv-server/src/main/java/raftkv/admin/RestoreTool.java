@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -14,6 +15,7 @@ import raftkv.monitoring.health.BackupStatusFile;
 import raftkv.ports.Disk;
 import raftkv.ports.StateHash;
 import raftkv.raft.Membership;
+import raftkv.raft.NodeId;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.AuthState;
 import raftkv.state.image.NewBeginning;
@@ -30,13 +32,19 @@ final class RestoreTool {
   private final Function<Path, Disk> disks;
   private final Progress progress;
   private final Consumer<Runnable> atExit;
+  private final Downloads downloads;
+  private final Surroundings.Configuration configuration;
 
   RestoreTool(
       PrintStream out,
       PrintStream err,
       Function<Path, Disk> disks,
       Progress progress,
-      Consumer<Runnable> atExit) {
+      Consumer<Runnable> atExit,
+      Downloads downloads,
+      Surroundings.Configuration configuration) {
+    this.downloads = downloads;
+    this.configuration = configuration;
     this.atExit = atExit;
     this.disks = disks;
     this.progress = progress;
@@ -53,24 +61,73 @@ final class RestoreTool {
     return Tools.reporting(
         this::note,
         RestoreRequest.USAGE,
-        () -> run(RestoreRequest.parse(arguments, nowMillis), nowMillis));
+        () -> {
+          RestoreRequest.Options options = RestoreRequest.Options.parse(arguments, configuration);
+          out.println(
+              options.isStaged()
+                  ? replace(options, arguments, nowMillis)
+                  : restore(RestoreRequest.of(options, nowMillis), options, nowMillis));
+          return ExitCode.CLEAN;
+        });
   }
 
-  /** The old cluster's archiver refuses the new one, which must therefore warn until it has one. */
+  /** Returns the result. */
+  private String replace(RestoreRequest.Options options, List<String> command, long nowMillis)
+      throws IOException, ToolArguments.Wrong {
+    RestoreRequest request = options.join ? null : RestoreRequest.of(options, nowMillis);
+    NodeId self = options.self();
+    Path directory = ToolArguments.path(options.directory);
+    try (Replacement replacement =
+        new Replacement(directory, disks.apply(directory), self, nowMillis, this::note)) {
+      replacement.recover();
+      String result = replacement.earlierResult(command);
+      if (result != null) {
+        note("this command has already succeeded, and changes nothing");
+        return result;
+      }
+      if (request == null) {
+        result = "node " + self + " is empty, and joins the restored node when it starts";
+      } else {
+        ToolArguments.check(
+            options.replace || !replacement.hasOldFiles(),
+            directory + " is not empty: to set its data aside, add " + RestoreRequest.REPLACE);
+        result = restore(request.into(replacement.stage()), options, nowMillis);
+      }
+      replacement.commit(command, result);
+      return result;
+    }
+  }
+
+  /** The new cluster must then warn until an archiver follows it. */
   private boolean wasArchived(RestoreSource source, RestoreRequest request) {
     return source instanceof ArchiveSource
         || (source instanceof DirectorySource
             && new BackupStatusFile(request.source(), this::note).read().archive().index() != 0);
   }
 
-  private ExitCode run(RestoreRequest request, long nowMillis)
+  /** Returns the result. */
+  private String restore(RestoreRequest typed, RestoreRequest.Options options, long nowMillis)
       throws IOException, ToolArguments.Wrong {
-    RestoreTarget.check(request);
-    try (RestoreSource source = RestoreSource.read(request, progress, this::note)) {
+    RestoreTarget.check(typed);
+    String word = options.sources.get(0);
+    RestoreRequest found =
+        typed.reading(downloads.resolve(word, typed.archive(), typed.defaultScratch(), progress));
+    try (downloads;
+        RestoreSource source = RestoreSource.read(found, progress, this::note)) {
+      UsedIndexes used = new UsedIndexes(found, source, downloads.copy());
+      RestoreRequest request = used.withSafeGap(options.gap != null, this::note);
       progress.begin("checking values", 0);
       RestoreSelection selection =
           new RestoreSelection(source, request.flags().keepLeases(), this::note);
       Membership members = beginAnew(request, source, selection, this::note);
+      KvStateMachine machine = source.machine();
+      String result =
+          ("restored the state at index " + source.last().index())
+              + (": " + machine.summary() + ", hash " + machine.hash())
+              + ("; node " + request.self() + " of cluster " + members.clusterId())
+              + (" goes on at index " + machine.appliedIndex());
+      String record = Instant.ofEpochMilli(nowMillis) + " " + word + ": " + result;
+      used.record(machine.appliedIndex(), record, options.gap != null, this::note);
       try (RestoreTarget target = RestoreTarget.create(request, members.clusterId(), disks)) {
         atExit.accept(target::cancel);
         target.write(source, selection, progress);
@@ -79,17 +136,10 @@ final class RestoreTool {
         new BackupStatusFile(request.directory(), this::note)
             .write(BackupStatus.restored(source.endIndex(), nowMillis));
       }
-      KvStateMachine machine = source.machine();
       source.report().forEach(this::note);
       reportUsers(machine.auth(), members);
-      out.println(
-          "restored the state at index "
-              + source.last().index()
-              + (": " + machine.summary() + ", hash " + machine.hash())
-              + ("; node " + request.self() + " of cluster " + members.clusterId())
-              + (" goes on at index " + machine.appliedIndex()));
+      return result;
     }
-    return ExitCode.CLEAN;
   }
 
   /**

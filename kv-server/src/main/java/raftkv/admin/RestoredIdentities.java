@@ -6,6 +6,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HexFormat;
 import java.util.List;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.ports.StateHash;
@@ -57,10 +58,20 @@ final class RestoredIdentities {
 
   /** Returns the bytes for a node, or for the cluster if the node is 0. */
   private static ByteBuffer derived(byte[] seed, int node) {
+    MessageDigest digest = sha256();
+    digest.update((byte) node);
+    return ByteBuffer.wrap(digest.digest(seed));
+  }
+
+  /** Sixteen hex digits that identify a text. */
+  static String digestOf(String text) {
+    byte[] digest = sha256().digest(text.getBytes(StandardCharsets.UTF_8));
+    return HexFormat.of().formatHex(digest, 0, Long.BYTES);
+  }
+
+  private static MessageDigest sha256() {
     try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      digest.update((byte) node);
-      return ByteBuffer.wrap(digest.digest(seed));
+      return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException impossible) {
       throw new IllegalStateException("this Java has no SHA-256", impossible);
     }

@@ -4,18 +4,24 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.os.LineFeeds;
 import raftkv.storage.FileDisk;
 import raftkv.storage.io.IoCause;
+import raftkv.units.Durations;
 
 /** Runs the tool that the command line names. */
 public final class Tools {
@@ -47,8 +53,14 @@ public final class Tools {
     @Option(
         names = ArchiveOptions.SCRATCH,
         paramLabel = "DIR",
-        description = "with --replay, where to keep large values meanwhile")
-    String scratch = System.getProperty("java.io.tmpdir");
+        description = "where to keep downloads, and the large values of a replay")
+    String scratch = temporary().toString();
+
+    @Option(
+        names = "--max-age",
+        paramLabel = "DURATION",
+        description = "for an archive, fail if its newest write is older than this, such as 1h")
+    @Nullable String maxAge;
   }
 
   /** Whether the command line names a tool, instead of options of a node. */
@@ -56,9 +68,13 @@ public final class Tools {
     return arguments.length > 0 && NAMES.contains(arguments[0]);
   }
 
-  /** Runs the tool without progress reports or signal handling. */
+  static Path temporary() {
+    return Path.of(System.getProperty("java.io.tmpdir"));
+  }
+
+  /** Runs the tool without progress reports, signal handling or a node's configuration. */
   public static ExitCode run(String[] arguments, PrintStream out, PrintStream err) {
-    return run(arguments, out, err, () -> 0, 0, task -> {});
+    return run(arguments, out, err, () -> 0, 0, task -> {}, Surroundings.NONE);
   }
 
   /**
@@ -77,9 +93,9 @@ public final class Tools {
       PrintStream stderr,
       LongSupplier nanoClock,
       long nowMillis,
-      Consumer<Runnable> atExit) {
+      Consumer<Runnable> atExit,
+      Surroundings surroundings) {
     PrintStream out = LineFeeds.of(stdout);
-    PrintStream err = LineFeeds.of(stderr);
     String name = arguments[0];
     List<String> rest = List.of(arguments).subList(1, arguments.length);
     if (rest.contains("--help") || rest.contains("-h")) {
@@ -89,52 +105,90 @@ public final class Tools {
       }
       return ExitCode.CLEAN;
     }
-    Progress progress =
-        new Progress(line -> err.println("kv-server " + name + ": " + line), nanoClock);
-    if (name.equals(RESTORE)) {
-      return new RestoreTool(out, err, FileDisk::open, progress, atExit).run(rest, nowMillis);
+    try (Downloads downloads = new Downloads(surroundings.stores(), atExit)) {
+      PrintStream err = downloads.naming(LineFeeds.of(stderr));
+      Consumer<String> notes = line -> err.println("kv-server " + name + ": " + line);
+      Progress progress = new Progress(notes, nanoClock);
+      Surroundings.Configuration node = surroundings.configuration();
+      return switch (name) {
+        case RESTORE ->
+            new RestoreTool(out, err, FileDisk::open, progress, atExit, downloads, node)
+                .run(rest, nowMillis);
+        case EXTRACT -> new ExtractTool(out, err, progress, downloads).run(rest, nowMillis);
+        case EXPORT_ETCD ->
+            new ExportEtcdTool(out, err, progress, atExit, downloads).run(rest, nowMillis);
+        default ->
+            inspect(name, rest, downloads.naming(out), notes, progress, downloads, nowMillis);
+      };
     }
-    if (name.equals(EXTRACT)) {
-      return new ExtractTool(out, err, progress).run(rest, nowMillis);
-    }
-    if (name.equals(EXPORT_ETCD)) {
-      return new ExportEtcdTool(out, err, progress, atExit).run(rest, nowMillis);
-    }
+  }
+
+  /** Runs a tool that only reads. */
+  private static ExitCode inspect(
+      String name,
+      List<String> words,
+      PrintStream out,
+      Consumer<String> errors,
+      Progress progress,
+      Downloads downloads,
+      long nowMillis) {
+    String path = "";
     try {
-      Options options = ToolArguments.parse((Options) options(name), rest);
+      Options options = ToolArguments.parse((Options) options(name), words);
+      path = ToolArguments.onePath(options.paths, "a path");
       Printer printer = new Printer(out, options.json ? Printer.Form.JSON : Printer.Form.TEXT);
-      return run(name, options, printer, progress, err);
+      Tool tool =
+          options instanceof VerifyOptions verify
+              ? verifyTool(path, verify, downloads, progress, nowMillis)
+              : dumpTool(name, Path.of(path), progress);
+      return tool.run(printer, progress);
     } catch (ToolArguments.Wrong wrong) {
-      err.println("kv-server " + name + ": expected one path: " + usage(name));
+      errors.accept(path.isEmpty() ? "expected one path: " + usage(name) : Causes.message(wrong));
+      return ExitCode.USAGE;
+    } catch (Tool.WrongFile foreign) {
+      errors.accept(Causes.message(foreign));
+      return ExitCode.IDENTITY;
+    } catch (IOException unreadable) {
+      errors.accept(path + " cannot be read: " + IoCause.of(unreadable));
+      return ExitCode.UNAVAILABLE;
+    } catch (StorageFailure unopened) {
+      errors.accept(Causes.message(unopened));
+      return unopened.exitCode();
+    } catch (InvalidPathException wrong) {
+      errors.accept(Causes.message(wrong));
       return ExitCode.USAGE;
     }
   }
 
-  private static ExitCode run(
-      String name, Options options, Printer printer, Progress progress, PrintStream err)
-      throws ToolArguments.Wrong {
-    String path = ToolArguments.onePath(options.paths, "a path");
-    try {
-      Path input = Path.of(path);
-      ForeignInput.reject(input, progress);
-      if (EtcdSource.recognizes(input, progress)) {
-        throw new Tool.WrongFile(
-            path
-                + " was written by etcd: check it with 'etcdutl snapshot status', or import it with 'kv-server restore'");
-      }
-      return tool(name, input, options).run(printer, progress);
-    } catch (Tool.WrongFile foreign) {
-      err.println("kv-server " + name + ": " + foreign.getMessage());
-      return ExitCode.IDENTITY;
-    } catch (IOException unreadable) {
-      err.println("kv-server " + name + ": " + path + " cannot be read: " + IoCause.of(unreadable));
-      return ExitCode.UNAVAILABLE;
-    } catch (StorageFailure unopened) {
-      err.println("kv-server " + name + ": " + unopened.getMessage());
-      return unopened.exitCode();
-    } catch (InvalidPathException wrong) {
-      err.println("kv-server " + name + ": " + wrong.getMessage());
-      return ExitCode.USAGE;
+  private static Tool verifyTool(
+      String word, VerifyOptions options, Downloads downloads, Progress progress, long nowMillis)
+      throws IOException, ToolArguments.Wrong, Tool.WrongFile {
+    Instant oldestWrite = null;
+    if (options.maxAge != null) {
+      Function<String, RuntimeException> error =
+          why -> new StorageFailure(ExitCode.USAGE, "--max-age: " + why);
+      Duration age = Durations.parse(options.maxAge, Durations.MAX_DAYS, error);
+      oldestWrite = Instant.ofEpochMilli(nowMillis).minus(age);
+    }
+    Path scratch = Path.of(options.scratch);
+    List<Downloads.Input> inputs = downloads.resolveAll(word, scratch, progress);
+    rejectForeign(inputs.get(0).path(), progress);
+    return new VerifyTool(inputs, options.replay ? new RestoreDrill(scratch) : null, oldestWrite);
+  }
+
+  private static Tool dumpTool(String name, Path path, Progress progress)
+      throws IOException, Tool.WrongFile {
+    rejectForeign(path, progress);
+    return name.equals("wal-dump") ? new WalDumpTool(path) : new SnapshotDumpTool(path);
+  }
+
+  private static void rejectForeign(Path input, Progress progress)
+      throws IOException, Tool.WrongFile {
+    ForeignInput.reject(input, progress);
+    if (EtcdSource.recognizes(input, progress)) {
+      throw new Tool.WrongFile(
+          input
+              + " was written by etcd: check it with 'etcdutl snapshot status', or import it with 'kv-server restore'");
     }
   }
 
@@ -160,19 +214,6 @@ public final class Tools {
       errors.accept("the data does not fit in memory: raise KV_HEAP");
       return ExitCode.MEMORY;
     }
-  }
-
-  private static Tool tool(String name, Path path, Options options) {
-    return switch (name) {
-      case "wal-dump" -> new WalDumpTool(path);
-      case "snapshot-dump" -> new SnapshotDumpTool(path);
-      default ->
-          new VerifyTool(
-              path,
-              options instanceof VerifyOptions verify && verify.replay
-                  ? new RestoreDrill(path, Path.of(verify.scratch))
-                  : null);
-    };
   }
 
   /** Adds the tools to a description of the program, for man pages and completion. */
@@ -201,7 +242,8 @@ public final class Tools {
       case EXPORT_ETCD -> ExportEtcdTool.USAGE;
       case "wal-dump" -> "kv-server wal-dump [--json] DIR";
       case "snapshot-dump" -> "kv-server snapshot-dump [--json] FILE";
-      default -> "kv-server verify [--replay [--scratch-dir DIR]] [--json] DIR|FILE";
+      default ->
+          "kv-server verify [--replay] [--max-age DURATION] [--scratch-dir DIR] [--json] DIR|FILE|URL";
     };
   }
 }

@@ -3,6 +3,8 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -46,27 +48,37 @@ import raftkv.storage.wal.WalConfig;
  * memory.
  *
  * <p>{@code verify ARCHIVE}: checks every checksum and the sequence of the files, and prints the
- * restorable ranges.
+ * restorable ranges. Of a bucket, it checks the sequence and the newest chain.
  *
  * @param drill what {@code --replay} adds for an archive; null without that option
+ * @param inputs one path, or the clusters in a bucket, with the highest indexes last
+ * @param oldestWrite {@code --max-age}: the newest write must not be before this; null if unset
  */
-record VerifyTool(Path path, @Nullable RestoreDrill drill) implements Tool {
+record VerifyTool(
+    List<Downloads.Input> inputs, @Nullable RestoreDrill drill, @Nullable Instant oldestWrite)
+    implements Tool {
   static final String LOG = "segment-*";
 
   @Override
   public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
-    if (Archive.isArchive(path)) {
-      for (String cluster : archive(printer, progress)) {
-        replay(cluster, printer, progress);
+    Archive newest = null;
+    for (Downloads.Input input : inputs) {
+      Path path = input.path();
+      if (input.options().isArchive(path)) {
+        newest = archive(input, printer, progress);
+      } else if (inputs.size() == 1 && (drill != null || oldestWrite != null)) {
+        throw new StorageFailure(
+            ExitCode.USAGE,
+            (drill != null ? "--replay" : "--max-age")
+                + (" needs an archive from 'kv-cli backup --follow', and " + path + " is not one"));
+      } else if (Files.isDirectory(path)) {
+        directory(path, printer, progress);
+      } else {
+        backup(path, printer, progress);
       }
-    } else if (drill != null) {
-      throw new StorageFailure(
-          ExitCode.USAGE,
-          "--replay needs an archive from 'kv-cli backup --follow', and " + path + " is not one");
-    } else if (Files.isDirectory(path)) {
-      directory(printer, progress);
-    } else {
-      backup(printer, progress);
+    }
+    if (oldestWrite != null) {
+      checkAge(newest, oldestWrite, printer);
     }
     printer.accept(
         DumpLine.of("result", ".", 0)
@@ -75,29 +87,64 @@ record VerifyTool(Path path, @Nullable RestoreDrill drill) implements Tool {
     return printer.exitCode();
   }
 
-  /** Returns the ids of the clusters. */
-  private List<String> archive(Printer printer, Progress progress) throws IOException {
-    progress.begin("checking the archive", Archive.sizeBytes(path));
-    Archive all = Archive.verify(path, progress::advance);
+  /** Returns the cluster with the highest indexes. */
+  private Archive archive(Downloads.Input input, Printer printer, Progress progress)
+      throws IOException {
+    Archive all = check(input, progress);
+    List<String> ids =
+        input.options().remote() == null ? all.clusterIds() : List.of(all.clusterId());
     Set<Problem> printed = new HashSet<>();
-    if (all.clusterIds().size() < 2) {
+    if (ids.size() < 2) {
       cluster(all, printed, printer);
-      return all.clusterIds();
+    } else {
+      for (String id : ids) {
+        cluster(all.of(id), printed, printer);
+      }
+      warn(
+          printer,
+          ".",
+          "several clusters have files here: a restore needs " + ArchiveOptions.CLUSTER);
     }
-    for (String id : all.clusterIds()) {
-      cluster(all.of(id), printed, printer);
+    for (String id : ids) {
+      replay(input, id, printer, progress);
     }
-    warn(
-        printer,
-        ".",
-        "several clusters have files here: a restore needs " + ArchiveOptions.CLUSTER);
-    return all.clusterIds();
+    return ids.size() < 2 ? all : all.of(ids.get(ids.size() - 1));
   }
 
-  private void replay(String cluster, Printer printer, Progress progress) throws IOException {
+  private static Archive check(Downloads.Input input, Progress progress) throws IOException {
+    if (input.options().remote() == null) {
+      progress.begin("checking the archive", Archive.sizeBytes(input.path()));
+      return Archive.verify(input.path(), progress::advance);
+    }
+    ArchiveReader reader = new ArchiveReader(input.path(), input.options(), progress);
+    reader.checkUpTo(reader.archive().highestIndex());
+    reader.ask(Archive::ranges);
+    return reader.archive();
+  }
+
+  /** Nothing in an archive marks its end, so only the time shows that its newest files are lost. */
+  private static void checkAge(@Nullable Archive archive, Instant oldestWrite, Printer printer)
+      throws IOException {
+    List<Archive.Range> ranges = archive == null ? List.of() : archive.ranges();
+    Mark last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1).lastMark();
+    if (last == null || last.timeMillis() < oldestWrite.toEpochMilli()) {
+      fault(
+          printer,
+          ExitCode.DAMAGED,
+          ".",
+          (last == null
+                  ? "no write with a time follows the base"
+                  : "the newest write is from " + RestorePoint.timeOf(last))
+              + (", but --max-age needs one since " + oldestWrite.truncatedTo(ChronoUnit.SECONDS))
+              + ": the archiver has stopped, or the newest files are missing");
+    }
+  }
+
+  private void replay(Downloads.Input input, String cluster, Printer printer, Progress progress)
+      throws IOException {
     try {
       if (drill != null) {
-        printer.accept(drill.run(cluster, progress));
+        printer.accept(drill.run(input, cluster, progress));
       }
     } catch (StorageFailure failure) {
       // The drill has no options that could be wrong.
@@ -140,7 +187,7 @@ record VerifyTool(Path path, @Nullable RestoreDrill drill) implements Tool {
     }
   }
 
-  private void backup(Printer printer, Progress progress) throws IOException {
+  private static void backup(Path path, Printer printer, Progress progress) throws IOException {
     String name = String.valueOf(path.getFileName());
     LongAdder keys = new LongAdder();
     try {
@@ -162,7 +209,8 @@ record VerifyTool(Path path, @Nullable RestoreDrill drill) implements Tool {
     }
   }
 
-  private void directory(Printer printer, Progress progress) throws IOException, WrongFile {
+  private static void directory(Path path, Printer printer, Progress progress)
+      throws IOException, WrongFile {
     Disk files = progress.reading(path);
     DataDirectory.Owner owner = DirectoryIdentity.read(path, files, printer).owner();
     List<String> snapshots = SnapshotDump.names(files);

@@ -59,5 +59,12 @@ final class HealthMetrics {
               "Time of the archiver's last report, in Unix time. It reports every second, even if the cluster is idle. Absent without an archiver.")
           .value(backups.archive().reportedMillis() / 1_000);
     }
+    Duration copyLag = health.copyLag();
+    if (copyLag != null) {
+      text.gauge(
+              "raftkv_copy_lag_seconds",
+              "The writes of this many seconds may be missing from the archive's off-site copy; 0 if it has all. Absent without --copy-to.")
+          .value(copyLag.toSeconds());
+    }
   }
 }

@@ -6,7 +6,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.logging.log4j.LogManager;
 import org.jspecify.annotations.Nullable;
 import raftkv.admin.ForeignInput;
+import raftkv.admin.Surroundings;
 import raftkv.admin.Tools;
+import raftkv.bucket.ObjectStore;
 import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -45,15 +47,7 @@ public final class Main {
       System.exit(ExitCode.USAGE.code());
     }
     if (Tools.isTool(arguments)) {
-      System.exit(
-          Tools.run(
-                  arguments,
-                  System.out,
-                  System.err,
-                  System::nanoTime,
-                  System.currentTimeMillis(),
-                  Main::atExit)
-              .code());
+      System.exit(runTool(arguments).code());
     }
     if (CertTool.isAsked(arguments)) {
       System.exit(CertTool.run(arguments, System.out, System.err).code());
@@ -72,6 +66,17 @@ public final class Main {
     } else {
       serve(((OptionParser.Serve) request).config());
     }
+  }
+
+  private static ExitCode runTool(String[] arguments) {
+    return Tools.run(
+        arguments,
+        System.out,
+        System.err,
+        System::nanoTime,
+        System.currentTimeMillis(),
+        Main::atExit,
+        new Surroundings(ObjectStore::openS3, file -> OptionParser.node(file, System.getenv())));
   }
 
   private static void serve(ServerConfig config) {

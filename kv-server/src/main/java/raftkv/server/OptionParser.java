@@ -4,9 +4,13 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
+import raftkv.admin.Surroundings;
 import raftkv.admin.Tools;
 import raftkv.admin.migration.EtcdFlags;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.tls.CertTool;
 
 /** Parses the command line and the environment, which are both parameters. */
@@ -52,6 +56,32 @@ public final class OptionParser {
     }
     ServerConfig config = OptionValues.config(options);
     return shows ? new Show(sources.table(parsed)) : new Serve(config);
+  }
+
+  /** Reads the options that a restore needs, without checking the others. */
+  static Surroundings.@Nullable ConfiguredNode node(
+      @Nullable String file, Map<String, String> environment) {
+    String[] words = file == null ? new String[0] : new String[] {"--config", file};
+    Options options = new Options();
+    CommandLine line = commandLine(options, environment);
+    try {
+      parse(line, words, new OptionSources(environment, ConfigFile.NONE));
+      if (options.config != null) {
+        parse(line, words, new OptionSources(environment, ConfigFile.read(options.config, line)));
+      }
+      if (options.id == null) {
+        return null;
+      }
+      boolean joins = !options.join.isEmpty() || !options.joinRequired.isEmpty();
+      boolean isAlone =
+          options.peers.stream()
+              .map(String::strip)
+              .allMatch(p -> p.startsWith(options.id + "=") || p.equals("" + options.port));
+      return new Surroundings.ConfiguredNode(
+          options.id, OptionValues.directory(options, options.id), joins || isAlone);
+    } catch (UsageError wrong) {
+      throw new StorageFailure(ExitCode.USAGE, wrong.sentence());
+    }
   }
 
   /** Sets the options that the words name, and leaves the others as they are. */

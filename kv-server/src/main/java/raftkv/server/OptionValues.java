@@ -114,7 +114,7 @@ final class OptionValues {
     return value;
   }
 
-  private static Path directory(Options options, int id) {
+  static Path directory(Options options, int id) {
     try {
       return Objects.requireNonNullElseGet(
           options.dataDirectory, () -> Path.of("data", "node" + id));

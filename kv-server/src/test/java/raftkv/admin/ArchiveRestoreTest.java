@@ -328,7 +328,14 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     };
 
     long now = old.now.toEpochMilli();
-    Tools.run(words, both, both, () -> nanos.addAndGet(Progress.INTERVAL_NANOS), now, task -> {});
+    Tools.run(
+        words,
+        both,
+        both,
+        () -> nanos.addAndGet(Progress.INTERVAL_NANOS),
+        now,
+        task -> {},
+        Surroundings.NONE);
 
     assertThat(output.toString(UTF_8))
         .containsSubsequence(

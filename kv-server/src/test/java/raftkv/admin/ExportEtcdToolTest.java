@@ -287,7 +287,7 @@ final class ExportEtcdToolTest extends ArchiveFixture {
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     PrintStream printer = new PrintStream(err, true, UTF_8);
     String[] words = {"export-etcd", source.toString(), "--output", output.toString()};
-    ExitCode code = Tools.run(words, printer, printer, clock, 0, hooks::add);
+    ExitCode code = Tools.run(words, printer, printer, clock, 0, hooks::add, Surroundings.NONE);
     return new ToolRun(code, "", err.toString(UTF_8));
   }
 

@@ -316,7 +316,16 @@ final class LargeValueToolsTest {
     words.addAll(List.of(from.toString(), "--uncommitted", "--data-dir=" + target));
     words.addAll(List.of("--id=1", "--members=1,2,3", "--cluster=new"));
     return printed(
-        expected, new RestoreTool(printer, printer, disks, quiet, task -> {}).run(words, 0));
+        expected,
+        new RestoreTool(
+                printer,
+                printer,
+                disks,
+                quiet,
+                task -> {},
+                new Downloads(Surroundings.NONE.stores(), task -> {}),
+                file -> null)
+            .run(words, 0));
   }
 
   private String verify(ExitCode expected, Path directory) {

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import raftkv.archive.FileName;
 import raftkv.raft.ClusterId;
 
 /** {@code verify --replay}. */
@@ -65,6 +66,22 @@ final class RestoreDrillTest extends ArchiveFixture {
 
     assertThat(drill(temporary).expect(CLEAN).out())
         .contains("replayed base=2 ", "replayed base=1000000003 ");
+  }
+
+  @Test
+  void failsIfTheNewestWriteIsTooOldOrTheWholeLogIsLost() throws IOException {
+    long written = old.now.toEpochMilli();
+    Object[] drill = {"verify", "--replay", "--max-age=1h", "--scratch-dir", temporary, archive};
+
+    ToolRun.at(written + 3_600_000, file -> null, drill).expect(CLEAN);
+    assertThat(ToolRun.at(written + 3_600_001, file -> null, drill).expect(DAMAGED).out())
+        .contains("the newest write is from " + old.now, "not intact");
+
+    Files.delete(archive.resolve(FileName.ofSegment(3, 3).toString()));
+    assertThat(ToolRun.at(written, file -> null, drill).expect(DAMAGED).out())
+        .contains("no write with a time follows the base");
+    assertThat(ToolRun.of("verify", "--max-age=soon", archive).expect(USAGE).err())
+        .contains("--max-age: ");
   }
 
   @Test

@@ -50,8 +50,7 @@ final class RestoreRequestTest {
   void eachRestoreOfASingleMemberGetsAWordOfItsOwn() throws ToolArguments.Wrong {
     List<String> words = List.of("file", "--id=1", "--members=1", "--data-dir=new");
 
-    assertThat(RestoreRequest.parse(words, 1).word())
-        .isNotEqualTo(RestoreRequest.parse(words, 2).word());
+    assertThat(parse(words, 1).word()).isNotEqualTo(parse(words, 2).word());
   }
 
   @ParameterizedTest
@@ -70,6 +69,10 @@ final class RestoreRequestTest {
   }
 
   private static RestoreRequest parse(String line) throws ToolArguments.Wrong {
-    return RestoreRequest.parse(List.of(line.split(" ")), 0);
+    return parse(List.of(line.split(" ")), 0);
+  }
+
+  private static RestoreRequest parse(List<String> words, long now) throws ToolArguments.Wrong {
+    return RestoreRequest.of(RestoreRequest.Options.parse(words, file -> null), now);
   }
 }

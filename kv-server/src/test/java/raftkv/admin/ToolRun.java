@@ -13,13 +13,21 @@ import raftkv.state.KvStateMachine;
 /** The result of a tool that has run in this process. */
 record ToolRun(ExitCode code, String out, String err) {
   static ToolRun of(Object... words) {
+    return at(0, Surroundings.NONE.configuration(), words);
+  }
+
+  static ToolRun at(long nowMillis, Surroundings.Configuration node, Object... words) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     ExitCode code =
         Tools.run(
             Stream.of(words).map(String::valueOf).toArray(String[]::new),
             new PrintStream(out, true, UTF_8),
-            new PrintStream(err, true, UTF_8));
+            new PrintStream(err, true, UTF_8),
+            () -> 0,
+            nowMillis,
+            task -> {},
+            new Surroundings(Surroundings.NONE.stores(), node));
     return new ToolRun(code, out.toString(UTF_8), err.toString(UTF_8));
   }
 

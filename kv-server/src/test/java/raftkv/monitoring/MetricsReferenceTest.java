@@ -37,6 +37,13 @@ import raftkv.state.model.OnlineLimits;
 @Tag("long")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "other systems lack some metrics of the process")
 class MetricsReferenceTest {
+  private static final BackupStatus BACKUPS =
+      new BackupStatus(
+          1,
+          BackupStatus.NONE.maxAge(),
+          new BackupStatus.Archive(
+              1, 1, 1, BackupStatus.Range.UNKNOWN, new BackupStatus.Copy(1, 1)));
+
   private static final Path PAGE = Path.of("../docs/metrics.md");
   private static final String MARK = "<!-- MetricsReferenceTest generates the rest of this page.";
   private static final String REGENERATE =
@@ -124,7 +131,7 @@ class MetricsReferenceTest {
             0,
             1L,
             List.of(),
-            new BackupStatus(1, BackupStatus.NONE.maxAge(), new BackupStatus.Archive(1, 1, 1)),
+            BACKUPS,
             1);
     StatusFixture node = new StatusFixture().with(MemberRole.VOTER, 1, 2);
     WriteCounts.Totals writes = new WriteCounts.Totals(0, 0, 0);

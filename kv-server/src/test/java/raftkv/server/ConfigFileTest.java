@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.admin.Surroundings.ConfiguredNode;
 
 class ConfigFileTest {
   @TempDir private Path directory;
@@ -50,6 +51,19 @@ class ConfigFileTest {
     assertThat(config.times().heartbeatMs()).isEqualTo(30);
     assertThat(config.peers()).hasSize(2);
     assertThat(config.logTarget()).isEqualTo(ServerConfig.LogTarget.BOTH);
+  }
+
+  @Test
+  void aRestoreReadsTheIdTheDirectoryAndWhetherTheNodeCanRejoin() throws IOException {
+    String path = file("id = 2\npeers = 1=a:1,2=b:1\ndata-dir = d\n", StandardCharsets.UTF_8);
+
+    assertThat(OptionParser.node(path, Map.of()))
+        .isEqualTo(new ConfiguredNode(2, Path.of("d"), false));
+    assertThat(OptionParser.node(null, Map.of("KV_CONFIG", path, "KV_JOIN", "a:1")))
+        .isEqualTo(new ConfiguredNode(2, Path.of("d"), true));
+    assertThat(OptionParser.node(null, Map.of("KV_ID", "1")))
+        .isEqualTo(new ConfiguredNode(1, Path.of("data", "node1"), true));
+    assertThat(OptionParser.node(null, Map.of())).isNull();
   }
 
   @Test

@@ -5,6 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -49,6 +50,19 @@ public final class Archive {
           search.after() != null || (before != null && before.timeMillis() == timeMillis);
       return new Moment(before, search.after(), isEnclosed && search.isCovered());
     }
+  }
+
+  /** Where the files of one cluster come from, if they are fetched only when they are read. */
+  public interface Remote {
+    String clusterId();
+
+    /**
+     * The names and sizes. Segments that another contains may be left out, unless it is a suspect.
+     */
+    Map<FileName, Long> list(Set<String> suspects);
+
+    /** Puts a file into the archive's directory, unless it is there or no longer exists. */
+    void fetch(FileName name);
   }
 
   private Archive(Path directory, Inventory files, String clusterId) {
@@ -103,6 +117,28 @@ public final class Archive {
     Inventory files = new Inventory(directory, suspects::contains, bytes -> {});
     Archive all = read(directory, files.skippingCovered(clusterId));
     return clusterId.isEmpty() ? all : all.of(clusterId);
+  }
+
+  /**
+   * Like {@link #survey}, but takes each file to be what its name says until it is {@linkplain
+   * #fetch fetched}.
+   *
+   * @param directory for the fetched files
+   */
+  public static Archive survey(Path directory, Remote remote, Set<String> suspects)
+      throws IOException {
+    Inventory files = new Inventory(directory, suspects::contains, bytes -> {});
+    files.skippingCovered(remote.clusterId()).fetchingFrom(remote, suspects);
+    return read(directory, files).of(remote.clusterId());
+  }
+
+  /**
+   * Makes a base or segment of a {@link Remote} readable. Does nothing for a local archive.
+   *
+   * @throws ArchiveException if it is not what its name says
+   */
+  public void fetch(Path file) throws IOException {
+    files.fetch(file);
   }
 
   /** Whether a path is a directory with a base or segment. */
@@ -193,7 +229,7 @@ public final class Archive {
 
   /** Like {@link #at}, and also tells what else the time could mean. */
   public TimeSearch<Mark> search(long timeMillis) throws IOException {
-    return Marks.search(log, chains.stream().map(Chain::base).toList(), timeMillis);
+    return new Marks(files).search(log, chains.stream().map(Chain::base).toList(), timeMillis);
   }
 
   List<Segment> allSegments() {
@@ -226,13 +262,14 @@ public final class Archive {
     return new Chain(base, List.copyOf(segments));
   }
 
-  private static Range rangeOf(Chain chain) throws IOException {
+  private Range rangeOf(Chain chain) throws IOException {
     long first = chain.base().index();
+    Marks marks = new Marks(files);
     return new Range(
         first,
         chain.lastIndex(),
-        Marks.first(chain.segments(), first),
-        Marks.last(chain.segments(), first));
+        marks.first(chain.segments(), first),
+        marks.last(chain.segments(), first));
   }
 
   /** Gaps before the oldest base are left over from pruning. */

@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
@@ -144,6 +145,27 @@ public final class ArchiveWriter implements AutoCloseable {
     return renamed;
   }
 
+  /**
+   * Moves all bases and segments into a subdirectory named after their cluster, and returns it. The
+   * newest goes last, so after a kill the archive still ends where it did.
+   */
+  public Path moveAside(String clusterId) throws IOException {
+    Path aside = directory.resolve(clusterId);
+    Files.createDirectories(aside, OperatingSystem.privateDirectory());
+    for (FileName damaged : namesSetAside()) {
+      String name = damaged + DAMAGED;
+      Files.move(directory.resolve(name), aside.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    }
+    List<FileName> names = FileName.list(directory);
+    names.sort(Comparator.comparingLong(FileName::lastIndex));
+    for (FileName name : names) {
+      Files.move(name.in(directory), name.in(aside), StandardCopyOption.ATOMIC_MOVE);
+    }
+    OperatingSystem.syncDirectory(aside);
+    OperatingSystem.syncDirectory(directory);
+    return aside;
+  }
+
   /** Whether the directory has a file that was {@linkplain #setAside set aside}. */
   public boolean hasSetAside() throws IOException {
     return !namesSetAside().isEmpty();
@@ -178,7 +200,7 @@ public final class ArchiveWriter implements AutoCloseable {
     for (Segment segment : archive.log()) {
       if (!run.isEmpty() && run.get(run.size() - 1).lastIndex() + 1 != segment.firstIndex()) {
         if (run.size() > 1 && segment.startsLog()) {
-          mergeRun(run, bytes);
+          mergeRun(run);
         }
         run.clear();
       }
@@ -189,19 +211,15 @@ public final class ArchiveWriter implements AutoCloseable {
       bytes = (run.isEmpty() ? 0 : bytes) + segment.sizeBytes();
       run.add(segment);
       if (run.size() >= files || bytes >= MERGE_BYTES) {
-        mergeRun(run, bytes);
+        mergeRun(run);
         run.clear();
       }
     }
   }
 
-  private void mergeRun(List<Segment> run, long bytes) throws IOException {
-    long size = bytes - (run.size() - 1L) * Segment.HEADER_BYTES;
-    Segment head = run.get(0);
-    long last = run.get(run.size() - 1).lastIndex();
-    Path path = FileName.ofSegment(head.firstIndex(), last).in(directory);
+  private void mergeRun(List<Segment> run) throws IOException {
     write(
-        new Segment(path, head.clusterId(), head.firstIndex(), last, size, head.startsLog(), true),
+        Segment.spanning(run, true),
         file -> {
           for (Segment segment : run) {
             segment.read(file);

@@ -16,29 +16,46 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The name of a base or segment. For a base, both indexes are the same. */
-record FileName(boolean isBase, long firstIndex, long lastIndex) {
+public record FileName(boolean isBase, long firstIndex, long lastIndex) {
+  /** The directory, beside an archive's files, in which restores record their indexes. */
+  public static final String RESTORES = "restores";
+
   static final String LOCK = "lock";
   static final String UNFINISHED = ".part";
 
   private static final Pattern NAME =
       Pattern.compile("base-([0-8]\\d{18})\\.snap|log-([0-8]\\d{18})-([0-8]\\d{18})\\.seg");
 
-  private static final Comparator<FileName> ORDER =
+  static final Comparator<FileName> ORDER =
       Comparator.comparing((FileName name) -> !name.isBase)
           .thenComparingLong(FileName::firstIndex)
           .thenComparingLong(name -> -name.lastIndex);
 
-  static FileName ofBase(long index) {
+  public static FileName ofBase(long index) {
     return new FileName(true, index, index);
   }
 
-  static FileName ofSegment(long firstIndex, long lastIndex) {
+  public static FileName ofSegment(long firstIndex, long lastIndex) {
     return new FileName(false, firstIndex, lastIndex);
   }
 
-  /** Returns null for any other file. */
+  /** Whether a directory is named after a cluster, whose files it holds. */
+  public static boolean isClusterId(String name) {
+    return name.matches("[0-9a-f]{32}");
+  }
+
+  /** Whether {@code kv-cli backup} has named a single backup by its time. These sort by age. */
+  public static boolean isDatedBackup(String name) {
+    return name.matches("kv-backup-\\d{8}T\\d{6}\\.\\d{3}Z\\.snap");
+  }
+
   static @Nullable FileName parse(Path file) {
-    Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
+    return parse(String.valueOf(file.getFileName()));
+  }
+
+  /** Returns null for any other name. */
+  public static @Nullable FileName parse(String text) {
+    Matcher name = NAME.matcher(text);
     if (!name.matches()) {
       return null;
     }
@@ -77,7 +94,7 @@ record FileName(boolean isBase, long firstIndex, long lastIndex) {
     }
   }
 
-  Path in(Path directory) {
+  public Path in(Path directory) {
     return directory.resolve(toString());
   }
 

@@ -35,6 +35,10 @@ final class Inventory {
   /** See {@link #skippingCovered}; null to open every file. */
   private @Nullable String coveringCluster;
 
+  private Archive.@Nullable Remote remote;
+  private Set<String> suspects = Set.of();
+  private Map<FileName, Long> remoteSizes = Map.of();
+
   Inventory(Path directory, Predicate<String> readsWhole, LongConsumer progress) {
     this.directory = directory;
     this.readsWhole = readsWhole;
@@ -51,6 +55,37 @@ final class Inventory {
     return this;
   }
 
+  /** Lists this instead of the directory, and opens only the suspects and what follows a gap. */
+  void fetchingFrom(Archive.Remote source, Set<String> suspectNames) {
+    remote = source;
+    suspects = suspectNames;
+  }
+
+  /** Fetches a remote file, and checks what was assumed about it. Its reader reports an absence. */
+  void fetch(Path file) throws IOException {
+    FileName name = FileName.parse(file);
+    if (remote == null || name == null) {
+      return;
+    }
+    remote.fetch(name);
+    if (!Files.exists(file)) {
+      return;
+    }
+    String clusterId;
+    if (name.isBase()) {
+      Base base = Base.open(file);
+      requireName(file, name, FileName.ofBase(base.index()));
+      clusterId = base.clusterId();
+    } else {
+      Segment segment = Segment.open(file);
+      requireName(file, name, segment.name());
+      clusterId = segment.clusterId();
+    }
+    if (!clusterId.equals(remote.clusterId())) {
+      throw ArchiveException.damaged(file, "it belongs to cluster " + clusterId);
+    }
+  }
+
   void take() throws IOException {
     Map<FileName, Long> coverage = new HashMap<>();
     Set<Path> others = new TreeSet<>();
@@ -63,6 +98,8 @@ final class Inventory {
     for (Path file : others) {
       String name = String.valueOf(file.getFileName());
       if (!name.equals(FileName.LOCK)
+          && !name.equals(FileName.RESTORES)
+          && !FileName.isClusterId(name)
           && !OperatingSystem.isClutter(name)
           && !name.endsWith(FileName.UNFINISHED)) {
         problems.add(new Problem(Problem.Kind.NOTE, file + " is not part of the archive"));
@@ -72,6 +109,10 @@ final class Inventory {
 
   /** A listing may skip a file that is created during it, and still show the next one. */
   private List<FileName> list(Set<Path> others) throws IOException {
+    if (remote != null) {
+      remoteSizes = remote.list(suspects);
+      return remoteSizes.keySet().stream().sorted(FileName.ORDER).toList();
+    }
     long highest =
         FileName.list(directory).stream().mapToLong(FileName::lastIndex).max().orElse(-1);
     List<FileName> names = FileName.list(directory, others::add);
@@ -90,13 +131,31 @@ final class Inventory {
     for (FileName name : names) {
       if (name.lastIndex() > covered && !coverage.containsKey(name)) {
         int usable = segments.size();
-        allExist &= check(name);
+        allExist &= isAssumed(name, covered) || check(name);
         boolean covers = segments.size() > usable && covers(segments.get(usable));
         coverage.put(name, covers ? name.lastIndex() : -1);
       }
       covered = Math.max(covered, coverage.getOrDefault(name, -1L));
     }
     return allExist;
+  }
+
+  /** Adds a remote file by its name. After a gap, only the header says if that was intended. */
+  private boolean isAssumed(FileName name, long covered) {
+    long known = bases.isEmpty() ? covered : Math.max(covered, bases.get(0).index());
+    boolean followsGap = !name.isBase() && name.firstIndex() > known + 1;
+    if (remote == null || followsGap || readsWhole.test(name.toString())) {
+      return false;
+    }
+    Path file = name.in(directory);
+    String id = remote.clusterId();
+    long size = remoteSizes.getOrDefault(name, 0L);
+    if (name.isBase()) {
+      bases.add(new Base(file, id, name.firstIndex(), "", size));
+    } else {
+      segments.add(new Segment(file, id, name.firstIndex(), name.lastIndex(), size, false, false));
+    }
+    return true;
   }
 
   /** Before the cluster's first base, it does not matter whose files a segment hides. */
@@ -116,6 +175,7 @@ final class Inventory {
   private boolean check(FileName name) {
     Path file = name.in(directory);
     try {
+      fetch(file);
       if (Files.exists(file) && !Files.isRegularFile(file)) {
         throw ArchiveException.damaged(file, "it is not a regular file");
       } else if (name.isBase()) {

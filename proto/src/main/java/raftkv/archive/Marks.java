@@ -9,12 +9,16 @@ import raftkv.units.TimeSearch;
 
 /** Reads the marks that have a time, from as few segments as possible. */
 final class Marks {
-  private Marks() {}
+  private final Inventory files;
+
+  Marks(Inventory files) {
+    this.files = files;
+  }
 
   /** The first mark at or after an index. */
-  static @Nullable Mark first(List<Segment> log, long fromIndex) throws IOException {
+  @Nullable Mark first(List<Segment> log, long fromIndex) throws IOException {
     for (Segment segment : log) {
-      Mark first = Chain.current(segment).firstTimeMark(Math.max(fromIndex, startOf(segment)));
+      Mark first = current(segment).firstTimeMark(Math.max(fromIndex, startOf(segment)));
       if (first != null && first.index() <= segment.lastIndex()) {
         return first;
       }
@@ -23,7 +27,7 @@ final class Marks {
   }
 
   /** The last mark, unless it is before an index. */
-  static @Nullable Mark last(List<Segment> log, long fromIndex) throws IOException {
+  @Nullable Mark last(List<Segment> log, long fromIndex) throws IOException {
     @Nullable Mark[] last = {null};
     for (int i = log.size() - 1; i >= 0 && last[0] == null; i--) {
       read(log.get(i), fromIndex, mark -> last[0] = mark);
@@ -35,8 +39,7 @@ final class Marks {
    * Searches the stretches of log, from one base to the next, whose first marks surround a time.
    * Those marks may have come from a wrong clock, so it reads one more stretch on each side.
    */
-  static TimeSearch<Mark> search(List<Segment> log, List<Base> bases, long timeMillis)
-      throws IOException {
+  TimeSearch<Mark> search(List<Segment> log, List<Base> bases, long timeMillis) throws IOException {
     List<List<Segment>> stretches = stretches(log, bases);
     TimeSearch<Integer> rough = new TimeSearch<>(timeMillis);
     for (int i = 0; i < stretches.size(); i++) {
@@ -53,8 +56,9 @@ final class Marks {
     for (List<Segment> stretch :
         stretches.subList(from, after == null ? stretches.size() : after + 1)) {
       for (Segment segment : stretch) {
-        // Marks that an overlap repeats would look like a clock that went back.
-        long fromIndex = segment.firstIndex() <= end ? end + 1 : 0;
+        // Marks that an overlap repeats would look like a clock that went back. Those of its last
+        // index stay, because an idle period may follow it.
+        long fromIndex = segment.firstIndex() <= end ? end : 0;
         read(segment, fromIndex, mark -> search.add(mark, mark.index(), mark.timeMillis()));
         end = segment.lastIndex();
       }
@@ -78,10 +82,9 @@ final class Marks {
     return stretches;
   }
 
-  private static void read(Segment segment, long fromIndex, Consumer<Mark> marks)
-      throws IOException {
+  private void read(Segment segment, long fromIndex, Consumer<Mark> marks) throws IOException {
     long first = Math.max(fromIndex, startOf(segment));
-    Chain.current(segment)
+    current(segment)
         .read(
             block -> {
               Mark mark = block.mark();
@@ -89,6 +92,11 @@ final class Marks {
                 marks.accept(mark);
               }
             });
+  }
+
+  private Segment current(Segment segment) throws IOException {
+    files.fetch(segment.path());
+    return Chain.current(segment);
   }
 
   /** A segment begins with the marks of the idle period before its first entry. */

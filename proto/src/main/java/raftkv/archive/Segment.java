@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -153,7 +154,31 @@ public record Segment(
     return out.putInt(FileBytes.checksum(out, LENGTH_BYTES, out.position())).flip();
   }
 
-  FileName name() {
+  /**
+   * Checks consecutive segments, and returns the bytes of one file with all their blocks.
+   *
+   * @throws ArchiveException if one of them is damaged
+   */
+  public static byte[] join(List<Segment> run) throws IOException {
+    Segment joined = spanning(run, false);
+    ByteBuffer out = ByteBuffer.allocate(Math.toIntExact(joined.sizeBytes));
+    out.put(joined.encodeHeader());
+    for (Segment segment : run) {
+      segment.read(block -> out.put(encode(block)));
+    }
+    return out.array();
+  }
+
+  /** Describes a file with the blocks of consecutive segments. */
+  static Segment spanning(List<Segment> run, boolean merged) {
+    Segment head = run.get(0);
+    long last = run.get(run.size() - 1).lastIndex;
+    long size = HEADER_BYTES + run.stream().mapToLong(each -> each.sizeBytes - HEADER_BYTES).sum();
+    Path path = head.path.resolveSibling(FileName.ofSegment(head.firstIndex, last).toString());
+    return new Segment(path, head.clusterId, head.firstIndex, last, size, head.startsLog, merged);
+  }
+
+  public FileName name() {
     return FileName.ofSegment(firstIndex, lastIndex);
   }
 }

@@ -4,9 +4,11 @@ import java.io.Console;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,15 @@ public final class OperatingSystem {
   public static void setMode(Path path, String mode) throws IOException {
     if (!WINDOWS) {
       Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+    }
+  }
+
+  /** Gives a file that root has created the owner and group of another. Follows no link. */
+  public static void handOver(Path file, Path model) throws IOException {
+    if (!WINDOWS && Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(0)) {
+      for (String id : List.of("unix:gid", "unix:uid")) {
+        Files.setAttribute(file, id, Files.getAttribute(model, id), LinkOption.NOFOLLOW_LINKS);
+      }
     }
   }
 

@@ -33,7 +33,6 @@ import raftkv.storage.snapshot.BaseBytes;
 final class ModelCluster {
   private static final long TERM = 2;
   private static final int KEYS = 16;
-  private static final long INDEX_GAP = 1_000_000_000;
   private static final NodeId NODE = new NodeId(1);
   private static final Incarnation DATA = new Incarnation(1, 1);
 
@@ -69,17 +68,17 @@ final class ModelCluster {
         Map.of());
   }
 
-  /** A cluster that is restored from this one's present state. */
-  ModelCluster restored() {
+  /** A cluster that is restored from this one's present state, and starts at an index. */
+  ModelCluster restored(long start) {
     long end = lastIndex();
     Membership members =
-        new Membership(new ClusterId(end, 1), List.of(new Membership.Named(NODE, DATA, false)));
+        new Membership(new ClusterId(start, 1), List.of(new Membership.Named(NODE, DATA, false)));
     return new ModelCluster(
         () -> {
           KvStateMachine restored = twinUntil(end).machine;
           NewBeginning beginning = new NewBeginning((KvCapture) restored.captureState(), e -> true);
           restored.release();
-          restored.restore(beginning.at(end + INDEX_GAP, members));
+          restored.restore(beginning.at(start, members));
           return restored;
         },
         keysAt(end));

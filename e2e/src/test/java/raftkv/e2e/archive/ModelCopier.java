@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The manual's rules for an off-site copy, in virtual time. {@code OffSiteCopyIT} runs the manual's
- * own text with rclone. Files are hard links, so damage must replace a file, not change it.
+ * The off-site script of earlier releases, whose copies must still restore, in virtual time. Files
+ * are hard links, so damage must replace a file, not change it.
  */
 final class ModelCopier {
   private static final long PARTS_MILLIS = 10 * Site.MINUTE;

@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import raftkv.admin.Surroundings;
 import raftkv.admin.Tools;
 import raftkv.archive.Archive;
 import raftkv.errors.ExitCode;
@@ -23,12 +24,13 @@ import raftkv.proto.kv.v1.ArchiveFault;
 import raftkv.proto.kv.v1.ArchiveRange;
 
 /**
- * Checks three rules, each named in its failures.
+ * Checks four rules, each named in its failures.
  *
  * <ul>
  *   <li>state: a restore gives the model's state at that point, or is refused.
  *   <li>promise: everything within the period and outside a reported gap can be restored.
  *   <li>status: the archiver's report claims no more than that, and hides no fault.
+ *   <li>copy: the bucket catches up, and keeps each index that it has restored for the period.
  * </ul>
  */
 final class Oracle {
@@ -44,6 +46,7 @@ final class Oracle {
   private final Random random;
   private final long periodMillis;
   private final List<Promise> promises = new ArrayList<>();
+  private final List<Copied> copied = new ArrayList<>();
   private long reportedIndex;
 
   /** Until then, a range that starts after the last reported index follows a gap, not pruning. */
@@ -57,6 +60,9 @@ final class Oracle {
    * @param firstIndex of the reported range if that followed a gap, and so may be thinned; else 0
    */
   private record Promise(long index, long firstIndex, long untilMillis) {}
+
+  /** An index that the bucket has restored. A later cluster or an empty directory ends nothing. */
+  private record Copied(ModelCluster cluster, long index, long untilMillis) {}
 
   Oracle(Site site, Random random, int keep) {
     this.site = site;
@@ -104,6 +110,48 @@ final class Oracle {
     }
   }
 
+  /** Checks a bucket that has had time to catch up, and restores its end and one older index. */
+  void checkBucket() {
+    ModelCluster cluster = site.cluster;
+    long end = cluster.lastIndex();
+    long reported = site.members.lastReport.getCopyIndex();
+    require(reported == end, "copy: it ends at " + reported);
+    checkBucketKeepsPromises();
+    require(extract(cluster, urlOf(cluster)) == end, "copy: its end is refused: " + lastOutput);
+    if (!copied.isEmpty()) {
+      Copied old = copied.get(random.nextInt(copied.size()));
+      long index = extract(old.cluster(), urlOf(old.cluster()), "--until=" + old.index());
+      require(index == old.index(), "copy: index " + old.index() + " is refused: " + lastOutput);
+    }
+    copied.add(new Copied(cluster, end, cluster.millisAt(end) + periodMillis));
+  }
+
+  /** Goes by the names of the objects, so that it can run after every deletion. */
+  void checkBucketKeepsPromises() {
+    copied.removeIf(each -> each.untilMillis() < site.now);
+    for (Copied each : copied) {
+      require(
+          site.bucket.restores(each.cluster().id(), each.index()),
+          "copy: lost index " + each.index());
+    }
+    long reported = site.members.lastReport.getCopyIndex();
+    require(
+        reported < site.cluster.firstIndex() || site.bucket.endOf(site.cluster.id()) >= reported,
+        "copy: lost its end, index " + reported);
+  }
+
+  /** Returns the new cluster's first index. */
+  long restoreFromBucket(Path node, long until) {
+    run("restore", urlOf(site.cluster), "--id=1", "--data-dir=" + node, "--until=" + until);
+    Matcher start = Pattern.compile("goes on at index (\\d+)").matcher(lastOutput);
+    require(index() == until && start.find(), "copy: restore failed: " + lastOutput);
+    return Long.parseLong(start.group(1));
+  }
+
+  private static Object urlOf(ModelCluster cluster) {
+    return ModelBucket.URL.child(cluster.id());
+  }
+
   /** Damage ends the promises that may depend on the file. */
   void onDamage(long firstIndex) {
     promises.removeIf(promise -> promise.index() >= firstIndex);
@@ -114,6 +162,7 @@ final class Oracle {
     long lost = Math.min(Site.DAY, Math.abs(millis));
     reportedUntilMillis -= lost;
     promises.replaceAll(p -> new Promise(p.index(), p.firstIndex(), p.untilMillis() - lost));
+    copied.replaceAll(c -> new Copied(c.cluster(), c.index(), c.untilMillis() - lost));
   }
 
   void onNewArchive() {
@@ -164,18 +213,22 @@ final class Oracle {
 
   /** Returns the index that was chosen, after comparing its keys with the model. */
   private long extract(Path source, String... options) {
+    return extract(site.cluster, source, options);
+  }
+
+  private long extract(ModelCluster cluster, Object source, String... options) {
     List<String> all = new ArrayList<>(List.of(options));
-    all.addAll(List.of("--prefix=", "--scratch-dir=" + source.getParent()));
+    all.addAll(List.of("--prefix=", "--scratch-dir=" + site.archive.getParent()));
     String out = run("extract", source, all.toArray(String[]::new));
     long index = index();
     if (index != REFUSED) {
-      require(index >= site.cluster.firstIndex(), "state: got an earlier cluster's index " + index);
+      require(index >= cluster.firstIndex(), "state: got an earlier cluster's index " + index);
       Map<String, String> keys = new TreeMap<>();
       Pattern.compile("(?m)^(k\\d+)\t\"?(\\w+)")
           .matcher(out)
           .results()
           .forEach(line -> keys.put(line.group(1), line.group(2)));
-      require(keys.equals(site.cluster.keysAt(index)), "state: at " + index + " got " + out);
+      require(keys.equals(cluster.keysAt(index)), "state: at " + index + " got " + out);
     }
     return index;
   }
@@ -187,14 +240,23 @@ final class Oracle {
         : REFUSED;
   }
 
-  private String run(String tool, Path source, String... options) {
+  String lastOutput() {
+    return lastOutput;
+  }
+
+  String run(String tool, Object source, String... options) {
     List<String> words = new ArrayList<>(List.of(tool, source.toString()));
     words.addAll(List.of(options));
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream print = new PrintStream(output, true, UTF_8);
-    ExitCode code = Tools.run(words.toArray(String[]::new), print, print);
+    Surroundings bucket = new Surroundings(() -> site.bucket, file -> null);
+    ExitCode code =
+        Tools.run(
+            words.toArray(String[]::new), print, print, () -> 0, site.now, task -> {}, bucket);
     lastOutput = code.name() + "\n" + output.toString(UTF_8);
-    require(code == ExitCode.CLEAN || REFUSALS.contains(code), "state: " + lastOutput);
+    require(
+        code == ExitCode.CLEAN || REFUSALS.contains(code) || !site.bucket.allowsWrites,
+        "state: " + lastOutput);
     return output.toString(UTF_8);
   }
 

@@ -55,7 +55,23 @@ class PlantedArchiveBugsTest {
         BACKUP + "Archiver.java",
         "return compareLastEntries();",
         "return null;",
-        "status: the archive continues");
+        "status: the archive continues"),
+    A_SECOND_RESTORE_REPEATS_INDEXES(
+        "kv-server/src/main/java/raftkv/admin/UsedIndexes.java",
+        "names.removeIf(name -> !name.matches(RECORD));",
+        "names.clear();",
+        "copy: indexes repeat"),
+    DELETES_BEFORE_THE_UPLOAD(
+        BACKUP + "OffSiteCopy.java",
+        "boolean isComplete = true;",
+        "boolean isComplete = true; archive.log().forEach(each -> confirmedNanos.put(each.name(),"
+            + " clock.nanos() - ArchiveUpkeep.GRACE.toNanos())); deleteReplaced(archive);",
+        "copy: lost"),
+    MIRRORS_AN_EMPTIED_DIRECTORY(
+        BACKUP + "OffSiteCopy.java",
+        "isComplete && upkeep.coversPeriod(archive)",
+        "isComplete",
+        "copy: lost");
 
     final String file;
     final String before;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.archive.ArchiveWriter;
 import raftkv.cli.backup.Archiver;
 import raftkv.cli.backup.ArchiverClock;
+import raftkv.cli.backup.CopyTarget;
 
 /**
  * A cluster and its archiver. Time passes whenever the archiver waits: by a second while clients
@@ -30,6 +32,7 @@ final class Site implements ArchiverClock, AutoCloseable {
 
   final Path archive;
   final ModelMembers members = new ModelMembers(this);
+  final ModelBucket bucket = new ModelBucket();
   final ByteArrayOutputStream log = new ByteArrayOutputStream();
   ModelCluster cluster = ModelCluster.founded();
 
@@ -38,6 +41,9 @@ final class Site implements ArchiverClock, AutoCloseable {
 
   /** How far the archiver's clock is ahead. */
   long skewMillis;
+
+  /** How often an archiver has found its cluster restored. */
+  int succeeded;
 
   private final Archiver.Settings settings;
   private @Nullable ArchiveWriter writer;
@@ -49,7 +55,12 @@ final class Site implements ArchiverClock, AutoCloseable {
   Site(Path archive, int keep, int mergeFiles) {
     this.archive = archive;
     this.settings =
-        new Archiver.Settings(keep, Duration.ofDays(1), Duration.ofHours(1), mergeFiles);
+        new Archiver.Settings(
+            keep,
+            Duration.ofDays(1),
+            Duration.ofHours(1),
+            mergeFiles,
+            new CopyTarget(ModelBucket.URL, bucket));
   }
 
   void startArchiver() throws IOException {
@@ -78,7 +89,22 @@ final class Site implements ArchiverClock, AutoCloseable {
       } else {
         step();
         keepUp();
+        copy();
       }
+    }
+  }
+
+  /** Runs the passes of the off-site copy that are due. An archiver that is killed restarts. */
+  void copy() {
+    try {
+      try {
+        Objects.requireNonNull(Objects.requireNonNull(archiver).copy()).step();
+      } catch (ModelBucket.Kill kill) {
+        close();
+        startArchiver();
+      }
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
   }
 
@@ -101,8 +127,20 @@ final class Site implements ArchiverClock, AutoCloseable {
   private void step() {
     try {
       Objects.requireNonNull(archiver).step();
+    } catch (Archiver.Restored restored) {
+      succeed();
     } catch (InterruptedException interrupted) {
       throw new IllegalStateException(interrupted);
+    }
+  }
+
+  private void succeed() {
+    try {
+      archiver = Objects.requireNonNull(archiver).successor();
+      archiver.resume();
+      succeeded++;
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
     }
   }
 

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Supplier;
 import raftkv.cli.backup.Archiver;
 import raftkv.proto.kv.v1.ArchiveFault;
 
@@ -37,6 +38,10 @@ public final class Weeks {
     ARCHIVER_CLOCK,
     DAMAGE,
     DIRECTORY_GONE,
+    DIRECTORY_EMPTIED,
+    BUCKET_DOWN,
+    BUCKET_FLAKY,
+    KILLED_WHILE_COPYING,
     TWIN,
     RESTORED
   }
@@ -48,6 +53,8 @@ public final class Weeks {
     this.site = new Site(directory.resolve("archive"), keep, 3 + random.nextInt(6));
     this.oracle = new Oracle(site, random, keep);
     this.copier = new ModelCopier(site, directory.resolve("copy"));
+    site.bucket.allowsDeletion = random.nextInt(5) > 0;
+    site.bucket.afterDeletion = oracle::checkBucketKeepsPromises;
   }
 
   /**
@@ -83,6 +90,7 @@ public final class Weeks {
       settle();
       oracle.checkTime(time, incident == Incident.WRITES || incident == Incident.MEMBER_DOWN);
       oracle.checkStatus();
+      oracle.checkBucket();
       copy();
       site.run(random.nextLong(HOUR, 3 * DAY), 0);
       site.run(2 * SECOND, 0);
@@ -119,6 +127,12 @@ public final class Weeks {
       case ARCHIVER_CLOCK -> archiverClock();
       case DAMAGE -> damage();
       case DIRECTORY_GONE -> directoryGone();
+      case DIRECTORY_EMPTIED -> directoryEmptied();
+      case BUCKET_DOWN -> bucketDown();
+      case BUCKET_FLAKY -> writeWhile(() -> ModelBucket.Fault.values()[random.nextInt(3)]);
+      case KILLED_WHILE_COPYING ->
+          writeWhile(
+              () -> random.nextInt(3) == 0 ? ModelBucket.Fault.KILL : ModelBucket.Fault.NONE);
       case TWIN -> twin();
       case RESTORED -> restored();
     }
@@ -152,6 +166,7 @@ public final class Weeks {
     }
     long from = site.now;
     site.run(seconds(14), 1);
+    oracle.checkTime(from + skew + SECOND, false);
     site.members.setClock(member, 0);
     site.run(2 * SECOND, 1);
     oracle.checkTime(from + skew + SECOND, false);
@@ -190,6 +205,37 @@ public final class Weeks {
     Files.move(away, site.archive);
   }
 
+  /** The archive's disk is replaced. The bucket must keep all that it had. */
+  private void directoryEmptied() throws IOException {
+    settle();
+    copier.copy();
+    site.close();
+    Files.move(site.archive, directory.resolve("archive-" + site.now));
+    oracle.onNewArchive();
+    site.startArchiver();
+    site.run(5 * SECOND, 0);
+  }
+
+  private void bucketDown() {
+    writeWhile(() -> ModelBucket.Fault.REFUSED);
+    Oracle.require(
+        site.members.lastReport.getArchiveIndex() == site.cluster.lastIndex(),
+        "promise: the bucket has held up the archive");
+    Oracle.require(
+        site.members.lastReport.getCopyIndex() < site.cluster.lastIndex(),
+        "status: it claims a copy without a bucket");
+  }
+
+  /** The faults last through merges and deletions, and sometimes through the next base. */
+  private void writeWhile(Supplier<ModelBucket.Fault> faults) {
+    site.bucket.faults = faults;
+    site.run(SECOND + seconds(25), 1);
+    site.run(6 * MINUTE, 0);
+    site.run(random.nextBoolean() ? MINUTE : DAY, 0);
+    site.run(3 * SECOND, 0);
+    site.bucket.faults = () -> ModelBucket.Fault.NONE;
+  }
+
   /** The endpoints lead to a cluster with the same id and other writes, for a while. */
   private void twin() throws IOException {
     ModelCluster own = site.cluster;
@@ -203,15 +249,25 @@ public final class Weeks {
     site.startArchiver();
   }
 
-  /** The operator moves the old archive away, and leaves the copier as it is. */
+  /**
+   * The operator restores an earlier index, starts over with the end, and leaves the archiver and
+   * the copier as they are.
+   */
   private void restored() throws IOException {
-    site.close();
+    settle();
     copier.copy();
-    site.cluster = site.cluster.restored();
-    requireRefusal();
-    Files.move(site.archive, directory.resolve("archive-" + site.now));
+    long end = site.cluster.lastIndex();
+    long abandoned = oracle.restoreFromBucket(directory.resolve("a" + site.now), end - 1);
+    long start = oracle.restoreFromBucket(directory.resolve("b" + site.now), end);
+    Oracle.require(
+        abandoned > end && start >= abandoned + 1_000_000_000,
+        "copy: indexes repeat: " + List.of(end, abandoned, start));
+    site.cluster = site.cluster.restored(start);
     oracle.onNewArchive();
-    site.startArchiver();
+    int before = site.succeeded;
+    for (int i = 0; i < 100 && site.succeeded == before; i++) {
+      site.run(1, 0);
+    }
     site.run(5 * SECOND, 0);
     copier.copy();
   }

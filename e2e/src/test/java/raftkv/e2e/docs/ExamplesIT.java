@@ -77,7 +77,7 @@ final class ExamplesIT extends ExamplesFixture {
                 client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex()
                     >= last);
     archiver.stop();
-    Block drill = block("backup#drill").with("0 4 * * *", "").with(archive, "archive");
+    Block drill = block("backup#drill").with("0 4 * * *", "").with("s3://backups/kv", "archive");
     assertThat(shell.run(drill)).contains("replayed base=", "intact");
     Block extract = block("undo#beyond-the-history").with(archive, "archive");
     shell.run(extract.with("2026-12-26T14:03:00Z", index));

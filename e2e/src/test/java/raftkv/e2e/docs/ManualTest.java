@@ -38,6 +38,21 @@ final class ManualTest {
         .noneMatch(line -> line.tests().isEmpty() && line.gap().isEmpty());
   }
 
+  /** What needs a loop or a branch belongs into the product, where it is tested. */
+  @Test
+  void backupAndRestoreNeedLittleShell() {
+    List<String> lines =
+        manual.blocks().stream()
+            .filter(block -> block.id().matches("backup#.*|kubernetes#(backup|restore).*"))
+            .flatMap(block -> block.text().lines())
+            .filter(line -> !line.matches("# .*|[A-Z_]+=(\\S*|\".*\")"))
+            .toList();
+
+    assertThat(lines)
+        .hasSizeBetween(1, 15)
+        .noneMatch(line -> line.matches("(.*\\s)?(for|while|until|if|case|xargs|\\|\\|)\\s.*"));
+  }
+
   @Test
   void indexLinksToEveryPage() throws IOException {
     String index = Files.readString(Installation.home().resolve("docs/index.md"));

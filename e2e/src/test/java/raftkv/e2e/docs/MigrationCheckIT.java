@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.e2e.clients.EtcdPrograms;
+import raftkv.e2e.cluster.Waiting;
 
 /** Nodes that start with the files from the check replace a real etcd at its own endpoints. */
 @Tag("long")
@@ -65,6 +66,20 @@ final class MigrationCheckIT extends ExamplesFixture {
             .orElseThrow();
     assertThat(shell.run("KV_ENDPOINTS=etcd1:2379 " + limits.substring(2)))
         .contains("4.0 GiB", "2h");
+    restoreWithTheSameFiles(nodes);
+  }
+
+  /** The manual's restore starts one node, which the others must find. */
+  private void restoreWithTheSameFiles(List<Job> old) throws IOException {
+    shell.run("KV_ENDPOINTS=etcd1:2379 kv-cli backup later.snap");
+    old.forEach(Job::kill);
+    shell.run("kv-server restore later.snap --config node1.conf --replace");
+    shell.run("kv-server restore --join --config node2.conf");
+    for (int id = 1; id <= 2; id++) {
+      shell.start("kv-server --config node" + id + ".conf --cluster-secret-file secret");
+    }
+    Waiting.eventually("node 2 has joined")
+        .until(() -> shell.run(CLIENT + "etcdctl get origin || true").endsWith("origin\netcd\n"));
   }
 
   private Job startEtcd(int id) throws IOException {

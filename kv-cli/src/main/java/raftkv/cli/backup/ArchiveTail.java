@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Block;
 import raftkv.archive.Mark;
+import raftkv.archive.Segment;
 
 /**
  * The end of an archive's log: what was received, and becomes a segment at most once a second.
@@ -88,15 +89,20 @@ final class ArchiveTail {
     return bytes >= FLUSH_BYTES || (bytes > 0 && clock.nanos() - flushedNanos >= FLUSH_NANOS);
   }
 
-  /** Writes the entries, if there are any. After a failure, they stay for another attempt. */
-  void flush(String clusterId) throws IOException {
-    if (bytes > 0) {
-      flushedNanos = clock.nanos();
-      writer.append(clusterId, startsLog, blocks);
-      blocks.clear();
-      bytes = 0;
-      startsLog = false;
-      durable = received;
+  /**
+   * Writes the entries, or returns null if there are none. After a failure, they stay for another
+   * attempt.
+   */
+  @Nullable Segment flush(String clusterId) throws IOException {
+    if (bytes == 0) {
+      return null;
     }
+    flushedNanos = clock.nanos();
+    Segment written = writer.append(clusterId, startsLog, blocks);
+    blocks.clear();
+    bytes = 0;
+    startsLog = false;
+    durable = received;
+    return written;
   }
 }

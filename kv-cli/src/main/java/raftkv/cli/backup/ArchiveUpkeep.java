@@ -36,7 +36,7 @@ public final class ArchiveUpkeep implements Runnable {
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   /** How long a replaced file stays, for copies and restores that have already listed it. */
-  private static final Duration GRACE = Duration.ofMinutes(5);
+  static final Duration GRACE = Duration.ofMinutes(5);
 
   /** Each attempt may cost a node a snapshot, so the pause doubles up to this. */
   private static final Duration MAX_BASE_PAUSE = Duration.ofMinutes(5);
@@ -94,6 +94,11 @@ public final class ArchiveUpkeep implements Runnable {
   /** What the last pass found. */
   Coverage coverage() {
     return coverage;
+  }
+
+  /** Whether the bases reach as far back as {@code --keep} promises. */
+  boolean coversPeriod(Archive archive) {
+    return retention.chainsToKeep(archive.chains()) <= archive.chains().size();
   }
 
   /** The first pass waits for this. */

@@ -3,6 +3,7 @@ package raftkv.cli.backup;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,9 @@ import raftkv.proto.kv.v1.ResponseHeader;
  * tries the next after any failure. Only if no member has the next entry does it leave a gap, and
  * continue at the cluster's current index. {@link ArchiveUpkeep} then finds that the log has no
  * base, and takes one.
+ *
+ * <p>An archiver serves one cluster. If that has been restored, it ends with {@link Restored}, and
+ * its {@link #successor} begins a new archive in the same directory.
  */
 public final class Archiver {
   private static final Duration POLL = Duration.ofMillis(100);
@@ -54,6 +58,12 @@ public final class Archiver {
   /** If every member's clock differs, the archiver's own is wrong, and switching cannot help. */
   private static final long CLOCK_SWITCH_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /**
+   * A restore continues at least 10^9 indexes after its source, which may be older than the
+   * archive's end. A cluster that is this far ahead is taken for a restored one.
+   */
+  private static final long RESTORED_LEAD = 500_000_000;
+
   private static final long REPORT_NANOS = Duration.ofSeconds(1).toNanos();
   private static final Set<String> DENIALS =
       Set.of(
@@ -67,15 +77,17 @@ public final class Archiver {
   private static final String CLOCK = "clock";
 
   private final ArchiveWriter writer;
+  private final Settings settings;
   private final Supplier<Members> clusters;
   private final ArchiverLog log;
   private final ArchiverClock clock;
   private final ArchiveTail tail;
   private final ArchiveUpkeep upkeep;
+  private final @Nullable OffSiteCopy copy;
   private volatile @Nullable Source source;
   private volatile @Nullable Long stopNanos;
   private volatile @Nullable Throwable upkeepFault;
-  private String clusterId = "";
+  private volatile String clusterId = "";
   private @Nullable Follower follower;
 
   /** The members that are being tried. Looking them up can take seconds. */
@@ -110,17 +122,32 @@ public final class Archiver {
    * @param keep the number of bases
    * @param baseTimeout for the transfer of one base
    * @param mergeFiles how many small segments make a merged one
+   * @param copyTo null without an off-site copy
    */
-  public record Settings(int keep, Duration baseEvery, Duration baseTimeout, int mergeFiles) {}
+  public record Settings(
+      int keep,
+      Duration baseEvery,
+      Duration baseTimeout,
+      int mergeFiles,
+      @Nullable CopyTarget copyTo) {}
 
   /** The member that the log comes from. */
   record Source(Members cluster, int endpoint, String clusterId) {}
 
   /** A member cannot continue this archive, now or later. */
-  public static final class WrongCluster extends RuntimeException {
+  public static sealed class WrongCluster extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     WrongCluster(String message) {
+      super(message);
+    }
+  }
+
+  /** The members belong to a cluster that has replaced the archive's. */
+  public static final class Restored extends WrongCluster {
+    private static final long serialVersionUID = 1L;
+
+    Restored(String message) {
       super(message);
     }
   }
@@ -156,10 +183,20 @@ public final class Archiver {
       Supplier<Members> clusters,
       ArchiverClock clock,
       PrintStream err) {
+    this(writer, settings, clusters, clock, new ArchiverLog(err, clock));
+  }
+
+  private Archiver(
+      ArchiveWriter writer,
+      Settings settings,
+      Supplier<Members> clusters,
+      ArchiverClock clock,
+      ArchiverLog log) {
     this.writer = writer;
+    this.settings = settings;
     this.clusters = clusters;
     this.clock = clock;
-    this.log = new ArchiverLog(err, clock);
+    this.log = log;
     this.tail = new ArchiveTail(writer, clock);
     this.upkeep =
         new ArchiveUpkeep(
@@ -169,6 +206,11 @@ public final class Archiver {
             clock,
             () -> tail.durable().index(),
             () -> Objects.requireNonNull(source));
+    CopyTarget target = settings.copyTo();
+    this.copy =
+        target == null
+            ? null
+            : new OffSiteCopy(writer, target, upkeep, log, clock, () -> clusterId);
     this.reportedNanos = clock.nanos() - REPORT_NANOS;
     this.clockSwitchNanos = clock.nanos() - CLOCK_SWITCH_NANOS;
   }
@@ -176,6 +218,20 @@ public final class Archiver {
   /** For a caller that runs {@link #step} and the upkeep's passes itself. */
   public ArchiveUpkeep upkeep() {
     return upkeep;
+  }
+
+  /** The same for the passes of the off-site copy; null without one. */
+  public @Nullable OffSiteCopy copy() {
+    return copy;
+  }
+
+  /** After {@link Restored}: moves the archive aside, and returns the new cluster's archiver. */
+  public Archiver successor() throws IOException {
+    Path aside = writer.moveAside(clusterId);
+    log.warn(
+        ("the cluster was restored: moved the old archive to " + aside)
+            + ", and starting a new one. Delete the old one when you no longer need it");
+    return new Archiver(writer, settings, clusters, clock, log);
   }
 
   /**
@@ -191,19 +247,38 @@ public final class Archiver {
     thread.setDaemon(true);
     thread.setUncaughtExceptionHandler((ended, fault) -> upkeepFault = fault);
     thread.start();
+    if (copy != null) {
+      copy.start();
+    }
+    try {
+      follow();
+      flush();
+    } finally {
+      closeStream();
+      thread.interrupt();
+      awaitEnd(thread);
+      if (copy != null) {
+        copy.stop();
+      }
+    }
+    log.info("stopped at index " + tail.durable().index());
+  }
+
+  private void follow() {
     try {
       while (!isDrained()) {
         step();
       }
     } catch (InterruptedException interrupted) {
       // The same as a stop.
-    } finally {
-      closeStream();
-      thread.interrupt();
-      awaitEnd(thread);
     }
-    tail.flush(clusterId);
-    log.info("stopped at index " + tail.durable().index());
+  }
+
+  private void flush() throws IOException {
+    Segment written = tail.flush(clusterId);
+    if (written != null && copy != null) {
+      copy.onWritten(written);
+    }
   }
 
   /** Can be called from any thread. */
@@ -244,7 +319,9 @@ public final class Archiver {
       details.setFault(
           continues ? ArchiveFault.ARCHIVE_FAULT_CLOCK : ArchiveFault.ARCHIVE_FAULT_GAP);
     }
-    send(ReportBackupRequest.newBuilder().setArchiveIndex(index).setArchiveRange(details).build());
+    ReportBackupRequest.Builder progress =
+        ReportBackupRequest.newBuilder().setArchiveIndex(index).setArchiveRange(details);
+    send((copy == null ? progress : progress.setCopyIndex(copy.endIndex())).build());
   }
 
   private void send(ReportBackupRequest progress) {
@@ -379,7 +456,11 @@ public final class Archiver {
     List<Failure> responses =
         failures.stream().filter(failure -> !failure.is(CopyFailure.NOT_CONNECTED)).toList();
     if (!responses.isEmpty() && responses.stream().allMatch(this::isPermanent)) {
-      Failure first = responses.get(0);
+      Failure first =
+          responses.stream()
+              .filter(failure -> !(failure.cause() instanceof Restored))
+              .findFirst()
+              .orElseThrow(() -> new Restored(responses.get(0).text()));
       throw first.isDenial()
           ? Objects.requireNonNull(first.cause())
           : new WrongCluster(first.endpoint() + ": " + first.text());
@@ -411,7 +492,7 @@ public final class Archiver {
 
   private boolean tryFlush() throws InterruptedException {
     try {
-      tail.flush(clusterId);
+      flush();
     } catch (IOException failed) {
       if (Thread.interrupted()) {
         throw new InterruptedException();
@@ -434,8 +515,8 @@ public final class Archiver {
     if (!clusterId.isEmpty() && !clusterId.equals(header.getClusterId())) {
       throw new WrongCluster(
           ("it belongs to cluster " + header.getClusterId() + ", and the archive to " + clusterId)
-              + ". A new or restored cluster needs a new directory: move this one away. Otherwise,"
-              + " check --endpoints");
+              + ". Check --endpoints. A cluster that was not restored above the archive's indexes"
+              + " needs a new directory");
     }
   }
 
@@ -496,7 +577,9 @@ public final class Archiver {
 
     private @Nullable Failure begin(FollowLogResponse first) throws InterruptedException {
       begun = true;
-      requireCluster(clusterId, first.getHeader());
+      if (!clusterId.isEmpty() && !clusterId.equals(first.getHeader().getClusterId())) {
+        return refuseCluster();
+      }
       clusterId = first.getHeader().getClusterId();
       Mark own = tail.received();
       if (first.getIndex() < own.index()) {
@@ -509,6 +592,20 @@ public final class Archiver {
         throw otherHistory(own.index());
       }
       return null;
+    }
+
+    /** Asks for the other cluster's index. Returns only if that fails. */
+    private Failure refuseCluster() throws InterruptedException {
+      try (Members.Log newest = cluster.followLog(endpoint, 0)) {
+        FollowLogResponse now = newest.next(Duration.ofNanos(silenceNanos));
+        if (now != null && !now.getHeader().getClusterId().equals(clusterId)) {
+          if (now.getIndex() - tail.received().index() >= RESTORED_LEAD) {
+            throw new Restored("it belongs to a restored cluster");
+          }
+          requireCluster(clusterId, now.getHeader());
+        }
+        return silent();
+      }
     }
 
     /**

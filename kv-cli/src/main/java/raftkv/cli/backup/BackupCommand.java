@@ -10,6 +10,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -17,6 +19,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.archive.ArchiveWriter;
+import raftkv.bucket.BucketUrl;
+import raftkv.bucket.ObjectStore;
 import raftkv.cli.common.AtExit;
 import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
@@ -38,9 +42,12 @@ import raftkv.client.ClusterCalls;
     footer = {
       "",
       "FILE appears only once the backup is complete and verified.",
-      "Exit codes: 0 written; 2 usage error, or FILE exists; 3 not written. Default --timeout: 1h.",
+      "Exit codes: 0 written; 2 usage error, or FILE exists; 3 not written, or not copied."
+          + " Default --timeout: 1h.",
       "With --follow: 0 stopped by a signal; 3 the directory is unusable or in use; 5 the archive"
           + " belongs to another cluster, or access is denied.",
+      "--copy-to reads AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_REGION, AWS_ENDPOINT_URL and"
+          + " AWS_CA_BUNDLE, or uses the machine's role.",
     })
 public final class BackupCommand implements Subcommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofHours(1);
@@ -76,6 +83,14 @@ public final class BackupCommand implements Subcommand {
       description = "With --follow: the time between base backups. Default: 24h.")
   private @Nullable Duration baseEvery;
 
+  @Option(
+      names = "--copy-to",
+      paramLabel = "URL",
+      description =
+          "Also keep a copy in s3://BUCKET/PREFIX, which 'kv-server restore' can read. --keep"
+              + " applies to it too.")
+  private @Nullable String copyTo;
+
   @Parameters(paramLabel = "FILE", description = "The file to write.")
   private Path path = Path.of("");
 
@@ -98,14 +113,8 @@ public final class BackupCommand implements Subcommand {
     if (baseEvery != null) {
       throw new UsageError("--base-every needs --follow");
     }
-    DatedBackups dated = new DatedBackups(path);
     try {
-      Path target = kept == null ? target() : dated.at(Instant.now());
-      new BackupTransfer(shared, target, force).run(shared.timeoutOr(DEFAULT_TIMEOUT));
-      if (kept != null) {
-        dated.keep(kept, target);
-      }
-      return ExitCode.DONE;
+      return backUpOnce(shared, kept);
     } catch (IOException failed) {
       return notWritten(shared, failed);
     } catch (CompletionException failed) {
@@ -115,6 +124,41 @@ public final class BackupCommand implements Subcommand {
         return notWritten(shared, full);
       }
       throw failed;
+    }
+  }
+
+  /** A backup that was not copied is not reported, so that the cluster warns of it in time. */
+  private int backUpOnce(RootCommand shared, @Nullable Integer kept) throws IOException {
+    CopyTarget copy = copyTarget();
+    DatedBackups dated = new DatedBackups(path);
+    Instant now = Instant.now();
+    Path target = kept == null ? target() : dated.at(now);
+    BackupTransfer transfer = new BackupTransfer(shared, target, force);
+    transfer.run(shared.timeoutOr(DEFAULT_TIMEOUT));
+    if (kept != null) {
+      dated.keep(kept, target);
+    }
+    if (copy != null) {
+      try {
+        copy.putBackup(target, transfer.clusterId(), now, kept, shared::note);
+      } catch (IOException failed) {
+        new ResultPrinter(shared)
+            .note("backup: " + target + " is saved, but not copied: " + FileError.describe(failed));
+        return ExitCode.UNAVAILABLE;
+      }
+    }
+    transfer.reportSaved();
+    return ExitCode.DONE;
+  }
+
+  private @Nullable CopyTarget copyTarget() {
+    if (path.toString().startsWith("s3:/")) {
+      throw new UsageError("FILE must be local: name the bucket with --copy-to");
+    }
+    try {
+      return copyTo == null ? null : new CopyTarget(BucketUrl.parse(copyTo), ObjectStore.openS3());
+    } catch (IllegalArgumentException | IOException invalid) {
+      throw new UsageError("--copy-to: " + invalid.getMessage());
     }
   }
 
@@ -130,7 +174,8 @@ public final class BackupCommand implements Subcommand {
             bases,
             Objects.requireNonNullElse(baseEvery, DEFAULT_BASE_EVERY),
             shared.timeoutOr(DEFAULT_TIMEOUT),
-            ArchiveWriter.MERGE_FILES);
+            ArchiveWriter.MERGE_FILES,
+            copyTarget());
     ClusterCalls configured = shared.client().cluster();
     Supplier<Members> clusters =
         () -> new Members.Remote(shared.discovers() ? shared.cluster() : configured);
@@ -144,18 +189,24 @@ public final class BackupCommand implements Subcommand {
   }
 
   /** A signal is the normal way to stop, so its exit code is the archiver's own. */
-  private int runUntilStopped(Archiver archiver, RootCommand shared) {
+  private int runUntilStopped(Archiver first, RootCommand shared) {
+    AtomicReference<Archiver> archiver = new AtomicReference<>(first);
+    AtomicBoolean isStopping = new AtomicBoolean();
     CompletableFuture<Integer> code = new CompletableFuture<>();
     AtExit atExit =
         new AtExit(
             () -> {
-              archiver.stop();
+              isStopping.set(true);
+              Objects.requireNonNull(archiver.get()).stop();
               code.completeOnTimeout(ExitCode.UNAVAILABLE, STOP_SECONDS, TimeUnit.SECONDS);
               Runtime.getRuntime().halt(code.join());
             });
     try {
       reportStarted(shared);
-      archiver.run();
+      for (Archiver next = first; next != null && !isStopping.get(); ) {
+        next = runUntilRestored(next);
+        archiver.set(next == null ? first : next);
+      }
       code.complete(ExitCode.DONE);
     } catch (IOException failed) {
       code.complete(notWritten(shared, failed));
@@ -166,6 +217,16 @@ public final class BackupCommand implements Subcommand {
       atExit.forget();
     }
     return code.join();
+  }
+
+  /** Returns the archiver that continues, or null after a stop. */
+  private static @Nullable Archiver runUntilRestored(Archiver archiver) throws IOException {
+    try {
+      archiver.run();
+      return null;
+    } catch (Archiver.Restored restored) {
+      return archiver.successor();
+    }
   }
 
   /** Lets {@code systemctl start} return, whether or not the cluster is up (ADR 102). */

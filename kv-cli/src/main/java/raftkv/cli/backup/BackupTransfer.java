@@ -30,6 +30,8 @@ final class BackupTransfer {
   private final RootCommand root;
   private final Path target;
   private final boolean replace;
+  private String clusterId = "";
+  private int sender;
 
   BackupTransfer(RootCommand root, Path target, boolean replace) {
     this.root = root;
@@ -68,18 +70,24 @@ final class BackupTransfer {
       try {
         BackupResponse last = Futures.on(cluster.backup(endpoint, REQUEST, timeout, messages));
         report(messages.first, file.sizeBytes(), file.finish(target, last.getSha256(), replace));
+        clusterId = messages.first.getHeader().getClusterId();
+        sender = endpoint;
       } finally {
         interrupt.forget();
       }
     }
-    reportSaved(cluster, endpoint);
+  }
+
+  /** The cluster that the backup is of. */
+  String clusterId() {
+    return clusterId;
   }
 
   /** The backup is good even if this fails. A node of an earlier release has counted it already. */
-  private void reportSaved(ClusterCalls cluster, int endpoint) {
+  void reportSaved() {
     ReportBackupRequest saved = ReportBackupRequest.newBuilder().setBackupSaved(true).build();
     try {
-      BackupReports.send(cluster, endpoint, saved, BackupReports.TIMEOUT);
+      BackupReports.send(root.cluster(), sender, saved, BackupReports.TIMEOUT);
     } catch (KvException refused) {
       if (!BackupReports.isUnsupported(refused)) {
         root.note(

@@ -7,8 +7,8 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import raftkv.archive.FileName;
 import raftkv.os.OperatingSystem;
 
 /**
@@ -19,14 +19,16 @@ record DatedBackups(Path directory) {
       DateTimeFormatter.ofPattern("'kv-backup-'yyyyMMdd'T'HHmmss.SSS'Z.snap'")
           .withZone(ZoneOffset.UTC);
 
-  private static final Pattern NAMES = Pattern.compile("kv-backup-\\d{8}T\\d{6}\\.\\d{3}Z\\.snap");
-
   /** Returns the name for a backup of this time. Creates the directory if it does not exist. */
   Path at(Instant time) throws IOException {
     if (!Files.exists(directory)) {
       Files.createDirectories(directory, OperatingSystem.privateDirectory());
     }
-    return directory.resolve(NAME.format(time));
+    return directory.resolve(nameAt(time));
+  }
+
+  static String nameAt(Instant time) {
+    return NAME.format(time);
   }
 
   /** Deletes the oldest backups beyond that number. The newest one always stays. */
@@ -35,7 +37,7 @@ record DatedBackups(Path directory) {
     try (Stream<Path> files = Files.list(directory)) {
       others =
           files
-              .filter(file -> NAMES.matcher(String.valueOf(file.getFileName())).matches())
+              .filter(file -> FileName.isDatedBackup(String.valueOf(file.getFileName())))
               .filter(file -> !file.equals(newest) && Files.isRegularFile(file))
               .sorted()
               .toList();

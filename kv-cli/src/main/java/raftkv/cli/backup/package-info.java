@@ -6,6 +6,9 @@
  *      |                ^                                                  ^
  *      |                | Coverage, which it reports to the cluster        |
  *      +----bases--> ArchiveUpkeep: Recheck, Retention, merges ------------+
+ *                                                                          |
+ *                                                                          v
+ *                                                          OffSiteCopy --> bucket
  * </pre>
  *
  * <p>The archiver reaches the cluster only through {@code Members} and the time only through {@code

@@ -125,6 +125,12 @@ public record HealthReport(HealthResponse health, boolean hasFailed) {
       Instant since = Instant.ofEpochSecond(range.getFirstMs() / 1_000 + 1);
       archive += "; restorable since " + since + " (index " + range.getFirstIndex() + ")";
     }
+    if (health.hasCopyLagMs()) {
+      long index = health.getBackups().getCopyIndex();
+      archive +=
+          ("; off-site lag: " + age(health.getCopyLagMs()))
+              + (index == 0 ? " (no copy is known yet)" : " (up to index " + index + ")");
+    }
     return "Last backup: " + backup + (health.hasArchiveLagMs() ? archive : "");
   }
 
@@ -159,6 +165,10 @@ public record HealthReport(HealthResponse health, boolean hasFailed) {
       json.with("archive_lag_ms", health.getArchiveLagMs())
           .with("archive_index", health.getBackups().getArchiveIndex())
           .with("archive_reported_ms", health.getBackups().getArchiveReportedMs());
+    }
+    if (health.hasCopyLagMs()) {
+      json.with("copy_lag_ms", health.getCopyLagMs())
+          .with("copy_index", health.getBackups().getCopyIndex());
     }
     if (health.getBackups().hasArchiveRange()) {
       json.with("archive_first_index", health.getBackups().getArchiveRange().getFirstIndex())

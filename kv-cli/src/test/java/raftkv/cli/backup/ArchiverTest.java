@@ -169,6 +169,23 @@ class ArchiverTest {
   }
 
   @Test
+  void movesTheArchiveAsideForARestoredCluster() throws Exception {
+    ScriptedMember member = archivedFrom10To20();
+    Path aside = directory.resolve(member.cluster);
+    member.cluster = "b2".repeat(16);
+    member.compactedIndex = 1_000_000_015;
+    member.index = member.compactedIndex;
+
+    String log =
+        followUntil(() -> Files.exists(directory.resolve("base-0000000001000000015.snap")));
+
+    assertThat(log).contains("the cluster was restored");
+    assertThat(archive().clusterIds()).containsExactly(member.cluster);
+    assertThat(archive().problems()).isEmpty();
+    assertThat(Archive.verify(aside, bytes -> {}).endIndex()).isEqualTo(20);
+  }
+
+  @Test
   void continuesTheArchiveOfARelease() throws Exception {
     Path sample = Path.of("../kv-server/src/test/resources/released/archive-format-1.zip");
     try (FileSystem zip = FileSystems.newFileSystem(sample);
@@ -298,7 +315,7 @@ class ArchiverTest {
       ArchiveUpkeep upkeep =
           new ArchiveUpkeep(
               writer,
-              new Archiver.Settings(7, Duration.ofDays(1), Duration.ofMinutes(1), 300),
+              new Archiver.Settings(7, Duration.ofDays(1), Duration.ofMinutes(1), 300, null),
               new ArchiverLog(System.err, ArchiverClock.SYSTEM),
               ArchiverClock.SYSTEM,
               () -> 20,
@@ -327,5 +344,9 @@ class ArchiverTest {
     assertThat(fixture.call("backup", "--follow", file).err()).contains("is not a directory");
     assertThat(fixture.call("backup", "--follow", "--force", file).code()).isEqualTo(2);
     assertThat(fixture.call("backup", "--base-every", "1h", file).err()).contains("needs --follow");
+    assertThat(fixture.call("backup", "s3://bucket/file").code()).isEqualTo(2);
+    Call password = fixture.call("backup", "--copy-to", "s3://key:secret@bucket/kv", file);
+    assertThat(password.code()).isEqualTo(2);
+    assertThat(password.err()).contains("expected s3://BUCKET/PREFIX").doesNotContain("secret@");
   }
 }

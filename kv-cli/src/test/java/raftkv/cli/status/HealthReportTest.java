@@ -106,6 +106,20 @@ class HealthReportTest {
   }
 
   @Test
+  void saysHowFarTheOffSiteCopyIsBehind() {
+    report(
+        HEALTHY.toBuilder()
+            .setBackups(BackupStatus.newBuilder().setArchiveIndex(42).setCopyIndex(35))
+            .setArchiveLagMs(0)
+            .setCopyLagMs(7_000)
+            .build());
+
+    assertThat(fixture.call("status").err()).contains("; off-site lag: 7 s (up to index 35)");
+    assertThat(fixture.call("status", "-o", "json").out())
+        .contains("\"copy_lag_ms\":7000,\"copy_index\":35,");
+  }
+
+  @Test
   void saysSinceWhenTheArchiveCanBeRestored() {
     ArchiveRange.Builder range = ArchiveRange.newBuilder().setFirstIndex(7).setFirstMs(59_500);
     report(

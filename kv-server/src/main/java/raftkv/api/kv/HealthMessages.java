@@ -54,7 +54,8 @@ final class HealthMessages {
             known.getArchiveIndex(),
             known.getArchiveReportedMs(),
             known.getArchiveCompleteMs(),
-            range(known.getArchiveRange())));
+            range(known.getArchiveRange()),
+            new BackupStatus.Copy(known.getCopyIndex(), known.getCopyCompleteMs())));
   }
 
   private static BackupStatus.Range range(ArchiveRange range) {
@@ -90,6 +91,8 @@ final class HealthMessages {
         .setArchiveIndex(backups.archive().index())
         .setArchiveReportedMs(backups.archive().reportedMillis())
         .setArchiveCompleteMs(backups.archive().completeMillis())
+        .setCopyIndex(backups.archive().copy().index())
+        .setCopyCompleteMs(backups.archive().copy().completeMillis())
         .build();
   }
 
@@ -98,7 +101,9 @@ final class HealthMessages {
       backups.backupCompleted();
     } else if (report.hasArchiveIndex()) {
       InvalidRequest.unlessNumber(report.getArchiveIndex(), "archive_index");
-      backups.archived(report.getArchiveIndex(), range(report.getArchiveRange()));
+      InvalidRequest.unlessNumber(report.getCopyIndex(), "copy_index");
+      Long copyIndex = report.hasCopyIndex() ? report.getCopyIndex() : null;
+      backups.archived(report.getArchiveIndex(), range(report.getArchiveRange()), copyIndex);
     } else if (!report.hasMaxAgeMs()) {
       throw new InvalidRequest("REPORT_INVALID", "report", "the report is empty");
     } else if (Long.compareUnsigned(report.getMaxAgeMs(), MAX_AGE_MILLIS) > 0) {
@@ -135,6 +140,9 @@ final class HealthMessages {
     }
     if (health.archiveLag() != null) {
       response.setArchiveLagMs(health.archiveLag().toMillis());
+    }
+    if (health.copyLag() != null) {
+      response.setCopyLagMs(health.copyLag().toMillis());
     }
     if (health.spareVoters() != null) {
       response.setSpareVoters(health.spareVoters());

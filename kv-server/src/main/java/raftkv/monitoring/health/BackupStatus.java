@@ -34,9 +34,10 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    * @param completeMillis the archive has every entry that was committed before this time; 0 while
    *     a restored cluster waits for its first report
    */
-  public record Archive(long index, long reportedMillis, long completeMillis, Range range) {
+  public record Archive(
+      long index, long reportedMillis, long completeMillis, Range range, Copy copy) {
     public Archive(long index, long reportedMillis, long completeMillis) {
-      this(index, reportedMillis, completeMillis, Range.UNKNOWN);
+      this(index, reportedMillis, completeMillis, Range.UNKNOWN, Copy.NONE);
     }
   }
 
@@ -48,6 +49,16 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    */
   public record Range(long firstIndex, long firstMillis, Fault fault) {
     public static final Range UNKNOWN = new Range(0, 0, Fault.NONE);
+  }
+
+  /**
+   * The archive's off-site copy. Like the range, it is not saved.
+   *
+   * @param index the last index that it restores; 0 if unknown
+   * @param completeMillis it has every entry that was committed before this time; 0 without a copy
+   */
+  public record Copy(long index, long completeMillis) {
+    public static final Copy NONE = new Copy(0, 0);
   }
 
   /** Why an archive restores less than it should. */
@@ -74,11 +85,23 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    * @param commitIndex the leader's; null if unknown
    */
   public @Nullable Duration archiveLag(long nowMillis, @Nullable Long commitIndex) {
-    if (archive.index == 0 || archive.completeMillis == 0) {
+    return archive.index == 0
+        ? null
+        : lag(archive.index, archive.completeMillis, nowMillis, commitIndex);
+  }
+
+  /** The same for the off-site copy; null without one. */
+  public @Nullable Duration copyLag(long nowMillis, @Nullable Long commitIndex) {
+    return lag(archive.copy.index, archive.copy.completeMillis, nowMillis, commitIndex);
+  }
+
+  private static @Nullable Duration lag(
+      long index, long completeMillis, long nowMillis, @Nullable Long commitIndex) {
+    if (completeMillis == 0) {
       return null;
     }
-    boolean hasEverything = commitIndex != null && archive.index >= commitIndex;
-    return hasEverything ? Duration.ZERO : between(archive.completeMillis, nowMillis);
+    boolean hasEverything = commitIndex != null && index >= commitIndex;
+    return hasEverything ? Duration.ZERO : between(completeMillis, nowMillis);
   }
 
   /** The limit on the last backup's age, if it is exceeded; else null. */

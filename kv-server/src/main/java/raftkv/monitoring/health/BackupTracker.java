@@ -4,7 +4,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.monitoring.health.BackupStatus.Archive;
+import raftkv.monitoring.health.BackupStatus.Copy;
 import raftkv.monitoring.health.BackupStatus.Fault;
 import raftkv.monitoring.health.BackupStatus.MaxAge;
 import raftkv.monitoring.health.BackupStatus.Range;
@@ -53,7 +55,8 @@ public final class BackupTracker {
                 archive.index(),
                 plausible(archive.reportedMillis(), now),
                 plausible(archive.completeMillis(), now),
-                archive.range()));
+                archive.range(),
+                new Copy(archive.copy().index(), plausible(archive.copy().completeMillis(), now))));
     return status;
   }
 
@@ -75,8 +78,12 @@ public final class BackupTracker {
     status = new BackupStatus(old.lastBackupMillis(), maxAge, old.archive());
   }
 
-  /** Records the archive's last restorable index; 0 retires the archiver. */
-  public synchronized void archived(long index, Range range) {
+  /**
+   * Records the archive's last restorable index; 0 retires the archiver.
+   *
+   * @param copyIndex the same for the off-site copy; 0 while it is unknown, and null without one
+   */
+  public synchronized void archived(long index, Range range, @Nullable Long copyIndex) {
     BackupStatus old = status();
     long reported = after(old.archive().reportedMillis());
     Map.Entry<Long, Long> covered = samples.floorEntry(index);
@@ -86,11 +93,19 @@ public final class BackupTracker {
       complete = Math.max(old.archive().completeMillis(), complete);
     }
     // Without any sample, a new archiver's lag counts from its first report.
+    Copy copy = copyIndex == null ? Copy.NONE : copied(copyIndex, old.archive().copy(), reported);
     Archive archive =
         index == 0
             ? new Archive(0, reported, 0)
-            : new Archive(index, reported, complete == 0 ? reported : complete, range);
+            : new Archive(index, reported, complete == 0 ? reported : complete, range, copy);
     status = new BackupStatus(old.lastBackupMillis(), old.maxAge(), archive);
+  }
+
+  /** An archiver that restarts without reaching the bucket does not reset the lag. */
+  private Copy copied(long index, Copy old, long reportedMillis) {
+    Map.Entry<Long, Long> covered = samples.floorEntry(index);
+    long complete = Math.max(old.completeMillis(), covered == null ? 0 : covered.getValue());
+    return new Copy(index, complete == 0 ? reportedMillis : complete);
   }
 
   /** A change must win over the version that it replaces, even if that came from a faster clock. */

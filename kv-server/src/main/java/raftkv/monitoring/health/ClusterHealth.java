@@ -42,4 +42,9 @@ public record ClusterHealth(
   public @Nullable Duration archiveLag() {
     return backups.archiveLag(wallMillis, commitIndex);
   }
+
+  /** How far the archive's off-site copy is behind; null without one. */
+  public @Nullable Duration copyLag() {
+    return backups.copyLag(wallMillis, commitIndex);
+  }
 }

@@ -241,6 +241,7 @@ public final class HealthRules {
   private void checkArchive() {
     Duration silence = context.backups().archiverSilence(context.wallMillis());
     Duration lag = context.backups().archiveLag(context.wallMillis(), commitIndex);
+    Duration copyLag = context.backups().copyLag(context.wallMillis(), commitIndex);
     if (silence.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
       String text =
           lag == null
@@ -250,6 +251,9 @@ public final class HealthRules {
     } else if (lag != null && lag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
       problems.add(
           new Problem(Kind.ARCHIVE_BEHIND, null, "the archive is " + Ages.format(lag) + " behind"));
+    } else if (copyLag != null && copyLag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
+      String text = "the off-site copy is " + Ages.format(copyLag) + " behind";
+      problems.add(new Problem(Kind.COPY_BEHIND, null, text));
     }
     String fault =
         switch (context.backups().archive().range().fault()) {

@@ -32,6 +32,8 @@ public record Problem(Kind kind, @Nullable NodeId member, String description) {
     ARCHIVE_BEHIND(HealthState.HEALTHY),
     /** The archive has a recent gap or a damaged file, or records no times. */
     ARCHIVE_INCOMPLETE(HealthState.HEALTHY),
+    /** The archive is current, but its off-site copy is not. */
+    COPY_BEHIND(HealthState.HEALTHY),
     BACKUP_OVERDUE(HealthState.HEALTHY),
     AUTH_WITHOUT_TLS(HealthState.HEALTHY);
 

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.admin.Surroundings;
 import raftkv.admin.Tools;
 import raftkv.errors.ExitCode;
 
@@ -157,7 +158,8 @@ final class EtcdRestoreTest {
             both,
             () -> now.addAndGet(nanosPerRead),
             0,
-            t -> {});
+            t -> {},
+            Surroundings.NONE);
     return new Run(code, output.toString(UTF_8));
   }
 

@@ -73,16 +73,16 @@ class BackupTrackerTest {
   void anArchiveThatLosesItsEndIsBehindAgainAndWarnsUntilItIsWhole() throws InterruptedException {
     long last = write();
     warningsAfter(2 * MINUTE);
-    backups.archived(last, new Range(1, 1, Fault.NONE));
+    backups.archived(last, new Range(1, 1, Fault.NONE), null);
     assertThat(warningsAfter(0)).isEmpty();
 
-    backups.archived(last - 1, new Range(1, 1, Fault.DAMAGE));
+    backups.archived(last - 1, new Range(1, 1, Fault.DAMAGE), null);
     assertThat(warningsAfter(0))
         .containsExactly("the archive is 2 min behind", "the archive has a damaged file");
 
-    backups.archived(last, new Range(last, now, Fault.GAP));
+    backups.archived(last, new Range(last, now, Fault.GAP), null);
     assertThat(warningsAfter(0)).singleElement().asString().contains("has a gap");
-    backups.archived(0, new Range(last, now, Fault.GAP));
+    backups.archived(0, new Range(last, now, Fault.GAP), null);
     assertThat(warningsAfter(0)).isEmpty();
   }
 
@@ -93,7 +93,7 @@ class BackupTrackerTest {
         .containsExactly("the cluster was restored, and is not archived again yet");
     assertThat(monitor.get().archiveLag()).isNull();
 
-    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, null);
     assertThat(warningsAfter(0)).isEmpty();
   }
 
@@ -102,7 +102,7 @@ class BackupTrackerTest {
     backups.backupCompleted();
     assertThat(warningsAfter(72 * HOUR)).hasSize(1);
 
-    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, null);
     assertThat(warningsAfter(0)).isEmpty();
 
     backups.setMaxAge(26 * HOUR);
@@ -112,13 +112,13 @@ class BackupTrackerTest {
   @Test
   void idleClusterHasNoLagButItsDeadArchiverWarnsUntilRetired() throws InterruptedException {
     for (int i = 0; i < 5; i++) {
-      backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
+      backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, null);
       assertThat(warningsAfter(MINUTE)).isEmpty();
     }
     assertThat(warningsAfter(MINUTE)).containsExactly("the archiver has not reported for 2 min");
     assertThat(monitor.get().archiveLag()).isZero();
 
-    backups.archived(0, Range.UNKNOWN);
+    backups.archived(0, Range.UNKNOWN, null);
     assertThat(warningsAfter(100 * HOUR)).isEmpty();
     assertThat(monitor.get().archiveLag()).isNull();
   }
@@ -131,13 +131,44 @@ class BackupTrackerTest {
     assertThat(warningsAfter(MINUTE)).isEmpty();
     write();
 
-    backups.archived(first, Range.UNKNOWN);
+    backups.archived(first, Range.UNKNOWN, null);
     assertThat(warningsAfter(0)).isEmpty();
     assertThat(warningsAfter(1_000)).containsExactly("the archive is 61 s behind");
 
-    backups.archived(second, Range.UNKNOWN);
+    backups.archived(second, Range.UNKNOWN, null);
     assertThat(warningsAfter(0)).isEmpty();
     assertThat(monitor.get().archiveLag()).hasSeconds(1);
+  }
+
+  @Test
+  void copyThatFallsBehindWarnsAlsoAfterARestartOfTheArchiver() throws InterruptedException {
+    long first = write();
+    warningsAfter(0);
+    backups.archived(first, Range.UNKNOWN, first);
+    assertThat(warningsAfter(MINUTE)).isEmpty();
+    assertThat(monitor.get().copyLag()).isZero();
+
+    long second = write();
+    now += 2 * MINUTE;
+    backups.archived(second, Range.UNKNOWN, first);
+    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 2 min behind");
+    backups.archived(second, Range.UNKNOWN, 0L);
+    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 2 min behind");
+
+    backups.archived(second, Range.UNKNOWN, second);
+    assertThat(warningsAfter(0)).isEmpty();
+    backups.archived(second, Range.UNKNOWN, null);
+    assertThat(warningsAfter(0)).isEmpty();
+    assertThat(monitor.get().copyLag()).isNull();
+  }
+
+  @Test
+  void copyThatNeverReachesItsBucketWarns() throws InterruptedException {
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, 0L);
+    now += 2 * MINUTE;
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, 0L);
+
+    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 2 min behind");
   }
 
   @Test
@@ -149,7 +180,7 @@ class BackupTrackerTest {
       assertThat(backups.sampleCount()).isLessThanOrEqualTo(BackupTracker.MAX_SAMPLES);
     }
 
-    backups.archived(ObservationFixture.COMMITTED + 5_000, Range.UNKNOWN);
+    backups.archived(ObservationFixture.COMMITTED + 5_000, Range.UNKNOWN, null);
 
     assertThat(backups.status().archive().completeMillis())
         .isBetween(start + 4_000_000, start + 5_000_000);
@@ -158,11 +189,11 @@ class BackupTrackerTest {
   @Test
   void retirementWinsOverAReportFromAFasterClock() {
     BackupTracker peer = new BackupTracker(() -> now + 30_000);
-    peer.archived(7, Range.UNKNOWN);
+    peer.archived(7, Range.UNKNOWN, null);
     peer.setMaxAge(HOUR);
     backups.merge(peer.status());
 
-    backups.archived(0, Range.UNKNOWN);
+    backups.archived(0, Range.UNKNOWN, null);
     backups.setMaxAge(0);
     backups.merge(peer.status());
     peer.merge(backups.status());

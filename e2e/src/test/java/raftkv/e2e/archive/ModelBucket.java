@@ -1,0 +1,150 @@
+package raftkv.e2e.archive;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
+import raftkv.bucket.ObjectStore;
+
+/**
+ * A bucket in memory, for virtual time. It fails on demand, and counts requests as S3 would. {@code
+ * e2e/s3} runs the same code against a real server.
+ */
+final class ModelBucket implements ObjectStore {
+  static final BucketUrl URL = new BucketUrl("backups", "prod");
+
+  private static final int PAGE = 1_000;
+
+  final NavigableMap<String, byte[]> objects = new TreeMap<>();
+  final List<String> downloads = new ArrayList<>();
+  Supplier<Fault> faults = () -> Fault.NONE;
+  Runnable afterDeletion = () -> {};
+  boolean allowsDeletion = true;
+  boolean allowsWrites = true;
+  long requests;
+  long uploads;
+
+  enum Fault {
+    NONE,
+    REFUSED,
+    /** The request takes effect. */
+    RESPONSE_LOST,
+    /** The request takes effect, and the archiver dies. */
+    KILL
+  }
+
+  /** An error, so that the product does not catch it. */
+  static final class Kill extends Error {
+    private static final long serialVersionUID = 1L;
+  }
+
+  private void request(boolean isAllowed, Runnable effect) throws IOException {
+    requests++;
+    Fault fault = faults.get();
+    if (fault == Fault.REFUSED || !isAllowed) {
+      throw new IOException("the bucket refuses");
+    }
+    effect.run();
+    if (fault == Fault.KILL) {
+      throw new Kill();
+    } else if (fault == Fault.RESPONSE_LOST) {
+      throw new IOException("the response is lost");
+    }
+  }
+
+  @Override
+  public void list(BucketUrl directory, String prefix, String after, Visitor visitor)
+      throws IOException {
+    String start = directory.keyPrefix();
+    String key = start + (after.compareTo(prefix) > 0 ? after : prefix);
+    request(true, () -> {});
+    for (int count = 1; ; count++) {
+      Map.Entry<String, byte[]> next = objects.higherEntry(key);
+      if (next == null || !next.getKey().startsWith(start + prefix)) {
+        return;
+      }
+      int slash = next.getKey().indexOf('/', start.length());
+      key = slash < 0 ? next.getKey() : next.getKey().substring(0, slash + 1);
+      if (!visitor.visit(new Item(key.substring(start.length()), next.getValue().length))) {
+        return;
+      }
+      key += slash < 0 ? "" : "~";
+      if (count % PAGE == 0) {
+        request(true, () -> {});
+      }
+    }
+  }
+
+  @Override
+  public void put(BucketUrl object, byte[] bytes) throws IOException {
+    uploads++;
+    request(allowsWrites, () -> objects.put(object.key(), bytes));
+  }
+
+  @Override
+  public void put(BucketUrl object, Path file) throws IOException {
+    put(object, Files.readAllBytes(file));
+  }
+
+  @Override
+  public boolean holds(BucketUrl object, Path file) throws IOException {
+    request(true, () -> {});
+    return Arrays.equals(objects.get(object.key()), Files.readAllBytes(file));
+  }
+
+  @Override
+  public boolean get(BucketUrl object, Path file, LongConsumer progress) throws IOException {
+    request(true, () -> downloads.add(object.name()));
+    byte[] bytes = objects.get(object.key());
+    if (bytes != null) {
+      Files.write(file, bytes);
+    }
+    return bytes != null;
+  }
+
+  @Override
+  public void delete(BucketUrl object) throws IOException {
+    request(
+        allowsDeletion,
+        () -> {
+          objects.remove(object.key());
+          afterDeletion.run();
+        });
+  }
+
+  /** The bases, and then the segments by their first index. */
+  List<FileName> filesOf(String clusterId) {
+    String start = URL.child(clusterId).keyPrefix();
+    return objects.subMap(start, start + "~").keySet().stream()
+        .map(key -> FileName.parse(key.substring(start.length())))
+        .toList();
+  }
+
+  /** Whether the names have a base at or before an index, and the log from there to it. */
+  boolean restores(String clusterId, long index) {
+    return endOf(clusterId, index) >= index;
+  }
+
+  long endOf(String clusterId) {
+    return endOf(clusterId, Long.MAX_VALUE);
+  }
+
+  private long endOf(String clusterId, long lastBase) {
+    long end = -1;
+    for (FileName file : filesOf(clusterId)) {
+      if (file.firstIndex() <= (file.isBase() ? lastBase : end + 1)) {
+        end = Math.max(end, file.lastIndex());
+      }
+    }
+    return end;
+  }
+}

@@ -1,0 +1,171 @@
+package raftkv.e2e.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.archive.ModelBucket.URL;
+import static raftkv.e2e.archive.Site.DAY;
+import static raftkv.e2e.archive.Site.MINUTE;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.archive.FileName;
+
+/** What {@link Weeks} does not provoke: damage in the bucket, and what the tools fetch from it. */
+class OffSiteCopyTest {
+  private static final int KEEP = 3;
+
+  @TempDir(factory = ArchiveWeeksTest.InMemory.class)
+  Path directory;
+
+  private Site site;
+  private Oracle oracle;
+
+  @BeforeEach
+  void start() throws IOException {
+    site = new Site(directory.resolve("archive"), KEEP, 15);
+    oracle = new Oracle(site, new Random(1), KEEP);
+    site.startArchiver();
+    site.run(5_000, 0);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    site.close();
+  }
+
+  private void idle(long millis) {
+    site.run(millis, 0);
+    for (int i = 0; i < 4; i++) {
+      site.run(6 * MINUTE, 0);
+    }
+  }
+
+  private void days(int count) {
+    for (int day = 0; day < count; day++) {
+      site.run(20_000, 1);
+      idle(DAY);
+    }
+  }
+
+  private List<FileName> objects() {
+    return site.bucket.filesOf(site.cluster.id());
+  }
+
+  private String keyOf(FileName name) {
+    return URL.child(site.cluster.id()).child(name).key();
+  }
+
+  private void damage(FileName name) {
+    byte[] bytes = site.bucket.objects.get(keyOf(name));
+    bytes[bytes.length - 60] ^= 1;
+  }
+
+  private String run(String tool, String... options) {
+    oracle.run(tool, URL, options);
+    return oracle.lastOutput();
+  }
+
+  private String extract(String until) {
+    return run("extract", "--prefix=", "--scratch-dir=" + directory, "--until=" + until);
+  }
+
+  @Test
+  void theCopyIsPrunedLikeTheArchiveAndAToolFetchesOneChain() throws IOException {
+    days(5);
+    List<FileName> bases = objects().stream().filter(FileName::isBase).toList();
+    assertThat(bases).hasSize(KEEP);
+    assertThat(objects()).hasSizeLessThan(KEEP + 8);
+
+    long index = bases.get(1).firstIndex() + 2;
+    assertThat(extract("" + index)).contains("as of index " + index).doesNotContain("warning");
+    assertThat(site.bucket.downloads).contains(bases.get(1).toString()).hasSizeLessThan(5);
+    assertThat(extract("" + Instant.ofEpochMilli(site.cluster.millisAt(index) + 500)))
+        .contains("as of index " + index);
+    assertThat(site.bucket.downloads).doesNotContain("" + bases.get(0), "" + bases.get(2));
+    assertThat(directory.toFile().list()).containsExactly("archive");
+  }
+
+  @Test
+  void aDamagedObjectIsNamedAndAnOlderBaseTakesItsPlace() {
+    days(2);
+    site.run(5_000, 1);
+    idle(MINUTE);
+    FileName newest = FileName.ofBase(site.cluster.lastIndex() - 5);
+    damage(newest);
+    String url = URL.child(site.cluster.id()).child(newest).toString();
+
+    assertThat(run("verify", "--replay", "--scratch-dir=" + directory))
+        .startsWith("DAMAGED")
+        .contains(url + " is damaged");
+    assertThat(extract("" + site.cluster.lastIndex())).startsWith("CLEAN").contains(url);
+
+    damage(objects().get(objects().size() - 1));
+    assertThat(run("extract", "--prefix=", "--scratch-dir=" + directory))
+        .startsWith("DAMAGED")
+        .contains("accept the loss with --until");
+  }
+
+  @Test
+  void anObjectFromBeforeARestartIsComparedBeforeItReplacesOthers() throws IOException {
+    site.bucket.allowsDeletion = false;
+    site.run(20_000, 1);
+    idle(MINUTE);
+    List<FileName> all = objects();
+    long first = site.cluster.firstIndex() + 1;
+    damage(FileName.ofSegment(first, first + 14));
+    site.close();
+    site.bucket.allowsDeletion = true;
+    site.startArchiver();
+
+    idle(MINUTE);
+
+    assertThat(objects()).hasSizeLessThan(all.size());
+    assertThat(run("verify", "--replay", "--scratch-dir=" + directory)).startsWith("CLEAN");
+  }
+
+  @Test
+  void anObjectThatSomeoneDeletesIsUploadedAgain() {
+    days(1);
+    FileName base = objects().get(0);
+    site.bucket.objects.remove(keyOf(base));
+
+    idle(Site.HOUR);
+
+    assertThat(objects()).contains(base);
+  }
+
+  @Test
+  void aBucketThatRefusesTheRecordNeedsAnExplicitGap() {
+    days(1);
+    site.bucket.allowsWrites = false;
+    String node = "--data-dir=" + directory.resolve("node");
+
+    assertThat(run("restore", "--id=1", node)).startsWith("UNAVAILABLE").contains("--index-gap");
+    assertThat(directory.resolve("node").toFile().list()).containsExactly("lock");
+    assertThat(run("restore", "--id=1", node, "--index-gap=1000000000"))
+        .startsWith("CLEAN")
+        .contains("warning: the restore cannot be recorded");
+  }
+
+  @Test
+  void severalClustersNeedAChoiceAndTheOldOneRestoresAboveTheNew() {
+    days(1);
+    String old = site.cluster.id();
+    long end = site.cluster.lastIndex();
+    site.cluster = site.cluster.restored(end + 7_000_000_000L);
+    idle(MINUTE);
+    String node = "--data-dir=" + directory.resolve("node");
+
+    assertThat(run("restore", "--id=1", node))
+        .startsWith("USAGE")
+        .containsSubsequence(URL + "/" + old + "  indexes", URL + "/" + site.cluster.id());
+    assertThat(run("restore", "--id=1", node, "--from-cluster=" + old))
+        .contains("goes on at index " + (end + 8_000_000_000L));
+  }
+}

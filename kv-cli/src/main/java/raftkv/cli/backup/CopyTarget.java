@@ -1,0 +1,46 @@
+package raftkv.cli.backup;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
+import raftkv.bucket.ObjectStore;
+
+/** What {@code --copy-to} names. Each cluster has a directory of its own there. */
+public record CopyTarget(BucketUrl url, ObjectStore store) {
+  BucketUrl directoryOf(String clusterId) {
+    return url.child(clusterId);
+  }
+
+  /**
+   * Uploads a single backup, and only then deletes the cluster's oldest ones.
+   *
+   * @param keep how many stay; null for all
+   */
+  void putBackup(
+      Path file, String clusterId, Instant time, @Nullable Integer keep, Consumer<String> notes)
+      throws IOException {
+    BucketUrl directory = directoryOf(clusterId);
+    String name = DatedBackups.nameAt(time);
+    store.put(directory.child(name), file);
+    notes.accept("copied to " + directory.child(name));
+    if (keep == null) {
+      return;
+    }
+    try {
+      List<String> others = new ArrayList<>();
+      store.list(directory, "kv-backup-", "", item -> others.add(item.name()));
+      others.removeIf(other -> other.equals(name) || !FileName.isDatedBackup(other));
+      for (String old : others.subList(0, Math.max(0, others.size() + 1 - keep))) {
+        store.delete(directory.child(old));
+      }
+    } catch (IOException refused) {
+      notes.accept("warning: older backups stay in the bucket: " + refused.getMessage());
+    }
+  }
+}

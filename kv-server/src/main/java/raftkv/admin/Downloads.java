@@ -1,0 +1,322 @@
+package raftkv.admin;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.Archive;
+import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
+import raftkv.bucket.Holdings;
+import raftkv.bucket.ObjectStore;
+import raftkv.errors.Causes;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
+import raftkv.os.LineFeeds;
+import raftkv.storage.io.IoCause;
+import raftkv.storage.io.QuietCleanup;
+
+/**
+ * Lets one run of a tool read an {@code s3://} URL like a path. The objects that it reads are
+ * downloaded into a scratch directory with the bucket's layout, which is deleted at the end.
+ *
+ * <p>A failure of the bucket ends the tool. It is never taken for a missing or damaged file,
+ * because an older state would then be offered.
+ */
+final class Downloads implements AutoCloseable {
+  private final ObjectStore.Provider stores;
+  private final Consumer<Runnable> atExit;
+  private @Nullable Copy copy;
+
+  /** A local file or directory, and how to read it if it is an archive. */
+  record Input(Path path, ArchiveOptions options) {}
+
+  Downloads(ObjectStore.Provider stores, Consumer<Runnable> atExit) {
+    this.stores = stores;
+    this.atExit = atExit;
+  }
+
+  /**
+   * Resolves a tool's argument. For a URL, that is one cluster's archive, or else its newest single
+   * backup.
+   */
+  Input resolve(String word, ArchiveOptions options, Path defaultScratch, Progress progress)
+      throws ToolArguments.Wrong {
+    if (!BucketUrl.isUrl(word)) {
+      return new Input(ToolArguments.path(word), options);
+    }
+    Copy opened = open(word, options.scratchOr(defaultScratch), progress);
+    return opened.input(opened.choose(options.cluster()), options);
+  }
+
+  /** The same for each cluster at the URL, unless it names one. The highest indexes come last. */
+  List<Input> resolveAll(String word, Path scratch, Progress progress) throws ToolArguments.Wrong {
+    if (!BucketUrl.isUrl(word)) {
+      return List.of(new Input(ToolArguments.path(word), ArchiveOptions.NONE));
+    }
+    Copy opened = open(word, scratch, progress);
+    List<String> ids = opened.named == null ? opened.byIndex() : List.of(opened.choose(null));
+    return ids.stream().map(id -> opened.input(id, ArchiveOptions.NONE)).toList();
+  }
+
+  /** The bucket that was resolved; null for a path. */
+  @Nullable Copy copy() {
+    return copy;
+  }
+
+  private Copy open(String word, Path scratch, Progress progress) throws ToolArguments.Wrong {
+    BucketUrl url;
+    ObjectStore store;
+    try {
+      url = BucketUrl.parse(word);
+      store = stores.open();
+    } catch (IllegalArgumentException | IOException invalid) {
+      throw new ToolArguments.Wrong(String.valueOf(invalid.getMessage()));
+    }
+    Copy opened = new Copy(store, url, scratch, progress);
+    copy = opened;
+    atExit.accept(this::close);
+    return opened;
+  }
+
+  /** A stream whose lines name the objects instead of their downloads. */
+  PrintStream naming(PrintStream stream) {
+    return new LineFeeds(stream) {
+      @Override
+      public void println(@Nullable String line) {
+        Copy from = copy;
+        stream.println(from == null || line == null ? line : from.withUrls(line));
+      }
+    };
+  }
+
+  @Override
+  public void close() {
+    Copy from = copy;
+    if (from != null) {
+      QuietCleanup.close(() -> Replacement.deleteTree(from.directory));
+    }
+  }
+
+  private static StorageFailure unavailable(IOException failed) {
+    return new StorageFailure(ExitCode.UNAVAILABLE, describe(failed), failed);
+  }
+
+  /** A store's failure is a whole sentence. */
+  static String describe(IOException failed) {
+    return failed.getClass() == IOException.class ? Causes.message(failed) : IoCause.of(failed);
+  }
+
+  /** What {@code --copy-to} has written under one prefix. */
+  static final class Copy {
+    final ObjectStore store;
+    final BucketUrl root;
+    private final Progress progress;
+    private final Path directory;
+    private final List<String> clusterIds;
+
+    /** The cluster, and the single backup, that the URL names; else null. */
+    private final @Nullable String named;
+
+    private final @Nullable String backup;
+
+    private Copy(ObjectStore store, BucketUrl url, Path scratch, Progress progress) {
+      this.store = store;
+      this.progress = progress;
+      this.backup = FileName.isDatedBackup(url.name()) ? url.name() : null;
+      BucketUrl folder = backup == null ? url : url.parent();
+      List<String> children = clustersAt(folder);
+      this.named = children.isEmpty() && FileName.isClusterId(folder.name()) ? folder.name() : null;
+      this.root = named == null ? folder : folder.parent();
+      this.clusterIds = named == null ? children : clustersAt(root);
+      if (clusterIds.isEmpty()) {
+        throw new StorageFailure(
+            ExitCode.UNAVAILABLE, url + " has no copy from 'kv-cli backup --copy-to'");
+      }
+      try {
+        // With a dot, restore does not take it for data.
+        this.directory = Files.createTempDirectory(scratch.toAbsolutePath(), ".kv-server-");
+      } catch (IOException failed) {
+        throw new StorageFailure(
+            ExitCode.UNAVAILABLE,
+            ("cannot download into " + scratch + ": " + IoCause.of(failed))
+                + ("; choose another directory with " + ArchiveOptions.SCRATCH));
+      }
+    }
+
+    /**
+     * Stops at the first base or segment, so that a cluster's own directory is not listed whole.
+     */
+    private List<String> clustersAt(BucketUrl folder) {
+      List<String> ids = new ArrayList<>();
+      list(
+          folder,
+          "",
+          item -> {
+            String name = item.name().replaceFirst("/$", "");
+            if (FileName.isClusterId(name)) {
+              ids.add(name);
+            }
+            return !item.name().startsWith("log-");
+          });
+      return ids;
+    }
+
+    private void list(BucketUrl folder, String prefix, ObjectStore.Visitor visitor) {
+      try {
+        store.list(folder, prefix, "", visitor);
+      } catch (IOException failed) {
+        throw unavailable(failed);
+      }
+    }
+
+    private String choose(@Nullable String option) {
+      String id = option != null ? option : named;
+      if (id == null ? clusterIds.size() == 1 : clusterIds.contains(id)) {
+        return id == null ? clusterIds.get(0) : id;
+      }
+      StringBuilder text = new StringBuilder(root.toString());
+      text.append(id == null ? " has the copies of several clusters" : " has no cluster " + id);
+      text.append(". Choose one; a restored cluster has higher indexes than its source:");
+      for (String each : byIndex()) {
+        text.append("\n  " + root.child(each) + "  " + summary(each));
+      }
+      throw new StorageFailure(ExitCode.USAGE, text.toString());
+    }
+
+    private String summary(String id) {
+      Cluster cluster = new Cluster(id);
+      if (cluster.highestIndex() == 0) {
+        return "single backups, up to " + cluster.newestBackup();
+      }
+      try {
+        return ArchiveReader.summary(Archive.survey(cluster.path(), cluster, Set.of()));
+      } catch (IOException failed) {
+        throw unavailable(failed);
+      }
+    }
+
+    private List<String> byIndex() {
+      Map<String, Long> highest = new HashMap<>();
+      clusterIds.forEach(id -> highest.put(id, new Cluster(id).highestIndex()));
+      return clusterIds.stream()
+          .sorted(Comparator.comparingLong(id -> highest.getOrDefault(id, 0L)))
+          .toList();
+    }
+
+    /** The highest index in the archives of the other clusters; 0 if there is none. */
+    long highestIndexExcept(String clusterId) {
+      return clusterIds.stream()
+          .filter(id -> !id.equals(clusterId))
+          .mapToLong(id -> new Cluster(id).highestIndex())
+          .reduce(0, Math::max);
+    }
+
+    private Input input(String id, ArchiveOptions options) {
+      Cluster cluster = new Cluster(id);
+      Path path = cluster.path();
+      if (backup == null && cluster.hasBase()) {
+        return new Input(path, options.from(cluster));
+      }
+      String name = backup != null ? backup : cluster.newestBackup();
+      progress.begin("downloading " + name, 0);
+      if (name.isEmpty() || !cluster.download(name)) {
+        throw new StorageFailure(
+            ExitCode.UNAVAILABLE,
+            root.child(id) + (name.isEmpty() ? " has no backup yet" : " has no " + name));
+      }
+      return new Input(path.resolve(name), options.from(null));
+    }
+
+    private String withUrls(String line) {
+      String text = line;
+      for (String id : clusterIds) {
+        text = text.replace(directory.resolve(id) + File.separator, root.child(id) + "/");
+      }
+      return text.replace(directory + File.separator, root + "/");
+    }
+
+    /** One cluster's objects. */
+    private final class Cluster implements Archive.Remote {
+      private final String id;
+
+      Cluster(String id) {
+        this.id = id;
+      }
+
+      @Override
+      public String clusterId() {
+        return id;
+      }
+
+      Path path() {
+        try {
+          return Files.createDirectories(directory.resolve(id));
+        } catch (IOException failed) {
+          throw unavailable(failed);
+        }
+      }
+
+      boolean hasBase() {
+        List<String> names = new ArrayList<>();
+        Copy.this.list(root.child(id), "base-", item -> !names.add(item.name()));
+        return !names.isEmpty();
+      }
+
+      long highestIndex() {
+        return list(Set.of()).keySet().stream().mapToLong(FileName::lastIndex).reduce(0, Math::max);
+      }
+
+      /** Empty if there is none. */
+      String newestBackup() {
+        List<String> names = new ArrayList<>();
+        Copy.this.list(root.child(id), "kv-backup-", item -> names.add(item.name()));
+        return names.stream().filter(FileName::isDatedBackup).reduce("", (older, newer) -> newer);
+      }
+
+      @Override
+      public Map<FileName, Long> list(Set<String> suspects) {
+        Holdings holdings = new Holdings();
+        Map<FileName, Long> sizes = new HashMap<>();
+        Copy.this.list(
+            root.child(id),
+            "",
+            item -> {
+              FileName name = FileName.parse(item.name());
+              if (name != null && suspects.contains(item.name())) {
+                sizes.put(name, item.sizeBytes());
+              } else if (name != null) {
+                holdings.add(name, item.sizeBytes());
+              }
+              return true;
+            });
+        sizes.putAll(holdings.sizes());
+        return sizes;
+      }
+
+      @Override
+      public void fetch(FileName name) {
+        if (!Files.exists(name.in(path()))) {
+          download(name.toString());
+        }
+      }
+
+      boolean download(String name) {
+        try {
+          return store.get(root.child(id).child(name), path().resolve(name), progress::advance);
+        } catch (IOException failed) {
+          throw unavailable(failed);
+        }
+      }
+    }
+  }
+}

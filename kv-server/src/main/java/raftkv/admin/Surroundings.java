@@ -1,0 +1,34 @@
+package raftkv.admin;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import raftkv.bucket.ObjectStore;
+
+/** What the tools find out from the process's environment. */
+public record Surroundings(ObjectStore.Provider stores, Configuration configuration) {
+  public static final Surroundings NONE =
+      new Surroundings(
+          () -> {
+            throw new IOException("buckets are not available here");
+          },
+          file -> null);
+
+  /**
+   * The options of this machine's node that a restore needs.
+   *
+   * @param canRejoin whether it finds its restored cluster: it has {@code join}, or no peers
+   */
+  public record ConfiguredNode(int id, Path directory, boolean canRejoin) {}
+
+  /** Reads a node's options as its start would. */
+  public interface Configuration {
+    /**
+     * Returns null if they name no id.
+     *
+     * @param file null to use only the variables
+     * @throws raftkv.errors.StorageFailure if they are invalid
+     */
+    @Nullable ConfiguredNode read(@Nullable String file);
+  }
+}

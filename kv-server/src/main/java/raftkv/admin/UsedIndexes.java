@@ -1,0 +1,176 @@
+package raftkv.admin;
+
+import static raftkv.admin.RestoreRequest.DEFAULT_GAP;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
+import raftkv.os.OperatingSystem;
+
+/**
+ * Keeps the indexes of a restored cluster, and so its fencing tokens, above those of all clusters
+ * that are known beside its source (safety rule 5.10).
+ *
+ * <p>A cluster may have issued up to {@link RestoreRequest#DEFAULT_GAP} indexes after the last one
+ * that is known. That is the end of its archive, or the start of the range that its restore has
+ * recorded. The records are in {@code restores}, in a bucket or a directory that {@code kv-cli
+ * backup} manages. Their names say all that is needed: {@code FIRST-LAST-TAG}, where the tag is the
+ * same for all members of one restore.
+ */
+final class UsedIndexes {
+  private static final String RECORD = "[0-8]\\d{18}-[0-8]\\d{18}-[0-9a-f]{16}";
+
+  private final RestoreRequest request;
+  private final RestoreSource source;
+  private final Downloads.@Nullable Copy copy;
+
+  /** The local directory that has the records; null for a bucket, or if there is none. */
+  private final @Nullable Path root;
+
+  UsedIndexes(RestoreRequest request, RestoreSource source, Downloads.@Nullable Copy copy) {
+    this.request = request;
+    this.source = source;
+    this.copy = copy;
+    this.root = copy == null ? rootOf(request.source().toAbsolutePath().normalize()) : null;
+  }
+
+  private @Nullable Path rootOf(Path path) {
+    String name = String.valueOf(path.getFileName());
+    if (source instanceof ArchiveSource) {
+      return FileName.isClusterId(name) ? path.getParent() : path;
+    }
+    return FileName.isDatedBackup(name) ? path.getParent() : null;
+  }
+
+  /**
+   * Returns the request with a sufficient gap. Only that of a single member is raised, and only if
+   * it was not given: several members must agree on theirs.
+   */
+  RestoreRequest withSafeGap(boolean isGiven, Consumer<String> notes)
+      throws IOException, ToolArguments.Wrong {
+    long used = Math.max(source.usedIndex(), highestOfOthers() + DEFAULT_GAP - 1);
+    for (String record : records()) {
+      if (request.members().size() == 1 || !record.endsWith(tag())) {
+        used = Math.max(used, lastOf(record));
+      }
+    }
+    long end = source.endIndex();
+    if (used < end + request.indexGap()) {
+      return request;
+    }
+    long gap = ((used - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
+    ToolArguments.check(
+        !isGiven && request.members().size() == 1,
+        "later indexes were used already, so fencing tokens would repeat: add --index-gap " + gap);
+    notes.accept("later indexes were used already: continuing after a gap of " + gap);
+    return request.withGap(gap);
+  }
+
+  /** The highest index in the archives of other clusters, in neighboring directories. */
+  private long highestOfOthers() throws IOException {
+    String own = String.valueOf(source.machine().clusterId());
+    if (copy != null) {
+      return copy.highestIndexExcept(own);
+    }
+    long highest = 0;
+    if (root != null && source instanceof ArchiveSource) {
+      List<Path> archives = new ArrayList<>(List.of(root));
+      for (String name : namesIn(root)) {
+        if (FileName.isClusterId(name) && Files.isDirectory(root.resolve(name))) {
+          archives.add(root.resolve(name));
+        }
+      }
+      archives.remove(request.source().toAbsolutePath().normalize());
+      for (Path archive : archives) {
+        for (String name : namesIn(archive)) {
+          FileName file = FileName.parse(name);
+          highest = file == null ? highest : Math.max(highest, file.lastIndex());
+        }
+      }
+    }
+    return highest;
+  }
+
+  /**
+   * Records the range that begins at the new cluster's first index.
+   *
+   * @param isGapGiven whether the operator answers for the gap, if a bucket refuses the record
+   */
+  void record(long firstIndex, String description, boolean isGapGiven, Consumer<String> notes)
+      throws IOException {
+    long lastIndex = firstIndex + DEFAULT_GAP - 1;
+    String name = String.format(Locale.ROOT, "%019d-%019d-%s", firstIndex, lastIndex, tag());
+    try {
+      write(name, (description + "\n").getBytes(StandardCharsets.UTF_8));
+    } catch (IOException refused) {
+      String what = "the restore cannot be recorded: " + Downloads.describe(refused);
+      if (copy != null && !isGapGiven) {
+        throw new StorageFailure(
+            ExitCode.UNAVAILABLE,
+            (what + ". Allow that, or give an --index-gap that is larger than in any earlier")
+                + (" restore, and at least " + (firstIndex - source.endIndex())));
+      }
+      notes.accept("warning: " + what + "; give a later restore a larger --index-gap");
+      return;
+    }
+    // Of two restores that run at once, at least one sees the other's record now.
+    for (String other : records()) {
+      if (!other.endsWith(tag()) && lastOf(other) >= firstIndex) {
+        throw new StorageFailure(
+            ExitCode.UNAVAILABLE, "another restore has just taken these indexes: try again");
+      }
+    }
+  }
+
+  private void write(String name, byte[] text) throws IOException {
+    if (copy != null) {
+      copy.store.put(recordsOf(copy).child(name), text);
+    } else if (root != null) {
+      Path directory = Files.createDirectories(root.resolve(FileName.RESTORES));
+      Files.write(directory.resolve(name), text);
+      OperatingSystem.handOver(directory, root);
+      OperatingSystem.syncDirectory(directory);
+      OperatingSystem.syncDirectory(root);
+    }
+  }
+
+  private List<String> records() throws IOException {
+    List<String> names = new ArrayList<>();
+    if (copy != null) {
+      copy.store.list(recordsOf(copy), "", "", item -> names.add(item.name()));
+    } else if (root != null && Files.isDirectory(root.resolve(FileName.RESTORES))) {
+      names.addAll(namesIn(root.resolve(FileName.RESTORES)));
+    }
+    names.removeIf(name -> !name.matches(RECORD));
+    return names;
+  }
+
+  private static BucketUrl recordsOf(Downloads.Copy copy) {
+    return copy.root.child(FileName.RESTORES);
+  }
+
+  private static List<String> namesIn(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> String.valueOf(file.getFileName())).toList();
+    }
+  }
+
+  private static long lastOf(String record) {
+    return Long.parseLong(record, record.indexOf('-') + 1, record.lastIndexOf('-'), 10);
+  }
+
+  private String tag() {
+    return RestoredIdentities.digestOf(request.word());
+  }
+}

@@ -1,0 +1,193 @@
+package raftkv.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.errors.ExitCode.CLEAN;
+import static raftkv.errors.ExitCode.DAMAGED;
+import static raftkv.errors.ExitCode.IDENTITY;
+import static raftkv.errors.ExitCode.USAGE;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.archive.ArchiveWriter;
+import raftkv.raft.ClusterId;
+import raftkv.raft.NodeId;
+import raftkv.storage.DataDirectory;
+import raftkv.storage.FileDisk;
+
+/** {@code restore --config}: the node's own directory, its old data, and repeated commands. */
+final class ReplacementTest extends ArchiveFixture {
+  private static final List<String> OLD_FILES = List.of("identity", "notes", "segment-1.wal");
+
+  private boolean canRejoin = true;
+  private long now;
+  private Path base;
+
+  @BeforeEach
+  void archiveTwoWrites() throws IOException {
+    directory = Files.createDirectory(temporary.resolve("node"));
+    base = old.archiveBase(archive);
+    old.put("a", "1");
+    old.put("b", "2");
+    old.archiveLog(archive);
+  }
+
+  private void writeOldData() throws IOException {
+    for (String name : OLD_FILES) {
+      Files.writeString(directory.resolve(name), "old");
+    }
+  }
+
+  private ToolRun run(Object... options) {
+    Stream<Object> words = Stream.concat(Stream.of("restore", "--config=conf"), Stream.of(options));
+    return ToolRun.at(
+        now += 1_000,
+        file -> new Surroundings.ConfiguredNode(2, directory, canRejoin),
+        words.toArray());
+  }
+
+  private static List<Path> filesIn(Path parent) throws IOException {
+    try (Stream<Path> files = Files.list(parent)) {
+      return files.sorted().toList();
+    }
+  }
+
+  private List<Path> setAside() throws IOException {
+    return filesIn(directory).stream().filter(Files::isDirectory).toList();
+  }
+
+  private void assertOldDataIsIn(Path place) {
+    OLD_FILES.forEach(name -> assertThat(place.resolve(name)).hasContent("old"));
+  }
+
+  @Test
+  void oldDataMovesOnlyIfAskedAndOnlyAfterASuccess() throws IOException {
+    writeOldData();
+    assertThat(run(archive).expect(USAGE).err()).contains("add --replace");
+    byte[] intact = Files.readAllBytes(base);
+    flipABit(base);
+    run(archive, "--replace").expect(DAMAGED);
+    assertOldDataIsIn(directory);
+    assertThat(setAside()).isEmpty();
+
+    Files.write(base, intact);
+    assertThat(run(archive, "--replace").expect(CLEAN).out()).contains("2 keys", "node 2 of");
+
+    assertThat(setAside()).singleElement().satisfies(this::assertOldDataIsIn);
+    assertThat(entriesOf(ToolRun.stateOf(directory))).isEqualTo(entriesOf(old.machine));
+  }
+
+  @Test
+  void aRepetitionChangesNothingUntilTheNodeHasRun() throws IOException {
+    String first = run(archive, "--replace").cluster();
+    assertThat(run(archive, "--replace").cluster()).isEqualTo(first);
+    assertThat(setAside()).isEmpty();
+
+    try (DataDirectory running =
+        DataDirectory.open(FileDisk.open(directory), new NodeId(2), line -> {})) {
+      assertThat(run(archive, "--replace").expect(IDENTITY).err()).contains("in use");
+      run("--join").expect(IDENTITY);
+      assertThat(running.clusterId()).hasToString(first);
+    }
+    Files.setLastModifiedTime(directory.resolve("identity"), FileTime.fromMillis(0));
+
+    assertThat(run(archive, "--replace").cluster()).isNotEqualTo(first);
+    assertThat(setAside()).hasSize(1);
+  }
+
+  /** Rebuilds the directory as it is after each move, from a restore that has ended. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 3, 4, 5})
+  void aKilledReplacementIsFinishedByTheSameCommand(int moves) throws IOException {
+    String first = run(archive, "--replace").cluster();
+    List<Path> restored = filesIn(directory);
+    Path staged = Files.createDirectory(directory.resolve(".restored"));
+    for (Path file : restored) {
+      if (!file.endsWith("lock")) {
+        Files.move(file, staged.resolve(file.getFileName()));
+      }
+    }
+    writeOldData();
+    Path leaving = Files.createDirectory(directory.resolve(".replacing"));
+    for (String name : OLD_FILES.subList(0, Math.min(moves, OLD_FILES.size()))) {
+      Files.move(directory.resolve(name), leaving.resolve(name));
+    }
+    if (moves > 3) {
+      Files.move(leaving, directory.resolve("replaced-earlier"));
+    }
+    if (moves > 4) {
+      Files.move(staged.resolve("restored"), directory.resolve("restored"));
+    }
+
+    String second = run(archive, "--replace").cluster();
+
+    assertThat(second.equals(first)).as("it continues once a file has moved").isEqualTo(moves > 0);
+    assertThat(setAside()).singleElement().satisfies(this::assertOldDataIsIn);
+    assertThat(ToolRun.stateOf(directory).keyCount()).isEqualTo(2);
+  }
+
+  @Test
+  void aSurvivorIsRestoredInItsOwnDirectory() throws IOException {
+    String first = run(archive).cluster();
+
+    assertThat(run(directory, "--uncommitted", "--replace").cluster()).isNotEqualTo(first);
+
+    assertThat(ToolRun.stateOf(directory).keyCount()).isEqualTo(2);
+  }
+
+  @Test
+  void theOtherNodesOnlySetTheirDataAside() throws IOException {
+    writeOldData();
+    run(archive, "--join").expect(USAGE);
+    canRejoin = false;
+    assertThat(run("--join").expect(USAGE).err()).contains("add 'join'");
+    assertOldDataIsIn(directory);
+
+    canRejoin = true;
+    run("--join").expect(CLEAN);
+    run("--join").expect(CLEAN);
+
+    assertThat(setAside()).singleElement().satisfies(this::assertOldDataIsIn);
+    assertThat(filesIn(directory)).hasSize(2).contains(directory.resolve("lock"));
+  }
+
+  @Test
+  void startingOverNeverRepeatsAnIndex() throws IOException {
+    assertThat(run(archive, "--until=3").out()).contains("goes on at index " + (4 + GAP));
+    assertThat(run(archive, "--replace").out()).contains("goes on at index " + (4 + 2 * GAP));
+
+    String advice = "fencing tokens would repeat: add --index-gap 3000000000";
+    assertThat(run(archive, "--replace", "--index-gap=" + GAP).expect(USAGE).err())
+        .contains(advice);
+    assertThat(restore().expect(USAGE).err()).as("three members").contains(advice);
+    assertThat(ToolRun.of("verify", archive).expect(CLEAN).out()).doesNotContain("warning");
+  }
+
+  @Test
+  void anArchiveThatWasMovedAsideKnowsTheClusterThatReplacedIt() throws IOException {
+    Path aside;
+    try (ArchiveWriter writer = ArchiveWriter.open(archive)) {
+      aside = writer.moveAside(old.machine.clusterId().toString());
+    }
+    old.continueAsRestored(new ClusterId(1, 1), 5 * GAP);
+    old.archiveBase(archive);
+
+    assertThat(run(aside).expect(CLEAN).out()).contains("goes on at index " + (4 + 6 * GAP));
+  }
+
+  @Test
+  void datedBackupsShareTheirRecords() throws IOException {
+    Path backup = old.backUpTo(temporary.resolve("kv-backup-20261226T030000.000Z.snap"));
+
+    run(backup).expect(CLEAN);
+
+    assertThat(run(backup, "--replace").out()).contains("goes on at index " + (4 + 2 * GAP));
+  }
+}

@@ -1,0 +1,99 @@
+package raftkv.bucket;
+
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.ServiceLoader;
+import java.util.function.LongConsumer;
+
+/**
+ * Object storage such as S3. Thread-safe. An object appears whole or not at all. Every call has a
+ * time limit, and a failure's message names the object but no credentials.
+ */
+public interface ObjectStore {
+  /** An object, or a directory, whose name ends with a slash. */
+  record Item(String name, long sizeBytes) {}
+
+  /** Receives a listing, which can be too long to keep. */
+  interface Visitor {
+    /** Returns whether to continue. */
+    boolean visit(Item item) throws IOException;
+  }
+
+  /** Creates a store without contacting it. */
+  interface Provider {
+    /**
+     * Reads the settings.
+     *
+     * @throws IOException if they are invalid
+     */
+    ObjectStore open() throws IOException;
+  }
+
+  /**
+   * Lists the children of a directory whose names have a prefix. Objects come in ascending order.
+   *
+   * @param after the name after which to start; empty for all
+   */
+  void list(BucketUrl directory, String prefix, String after, Visitor visitor) throws IOException;
+
+  /** Returns once the object is stored, and its checksum is confirmed. */
+  void put(BucketUrl object, byte[] bytes) throws IOException;
+
+  /** The same for a file of any size. */
+  void put(BucketUrl object, Path file) throws IOException;
+
+  /** Whether the object exists, and has the file's checksum. */
+  boolean holds(BucketUrl object, Path file) throws IOException;
+
+  /**
+   * Downloads an object into a new file.
+   *
+   * @param progress receives the number of bytes since its last call
+   * @return false if there is no such object
+   */
+  boolean get(BucketUrl object, Path file, LongConsumer progress) throws IOException;
+
+  /** Succeeds also if there is no such object. */
+  void delete(BucketUrl object) throws IOException;
+
+  /**
+   * Loads the S3 client. Its jars are on no class path, so other commands never open them. They are
+   * in {@code s3} beside this class's jar, or else in the build directory of {@code kv-s3}.
+   */
+  static ObjectStore openS3() throws IOException {
+    Path own;
+    try {
+      own = Path.of(ObjectStore.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    } catch (URISyntaxException unusual) {
+      throw new IOException(unusual);
+    }
+    Path installed = own.resolveSibling("s3");
+    Path built = own.resolveSibling("../../kv-s3/target/s3").normalize();
+    Path directory = Files.isDirectory(installed) ? installed : built;
+    List<URL> jars = new ArrayList<>();
+    if (Files.isDirectory(directory)) {
+      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.jar")) {
+        for (Path jar : files) {
+          jars.add(jar.toUri().toURL());
+        }
+      }
+    }
+    ClassLoader loader =
+        new URLClassLoader(jars.toArray(URL[]::new), ObjectStore.class.getClassLoader());
+    return ServiceLoader.load(Provider.class, loader)
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new IOException(
+                    ("the S3 client is missing from " + installed)
+                        + "; in a source tree, run 'mvn -B -DskipTests package'"))
+        .open();
+  }
+}
