@@ -197,7 +197,7 @@ final class OutageDrill {
             Math.min(raft.appliedIndex(), raft.durableIndex()),
             raft.counts());
     return new NodeReport(
-        "", 0, status.condition(), replication, "", null, 0, BackupStatus.NONE, false);
+        "", 0, status.condition(), replication, "", null, 0, BackupStatus.NONE, false, false);
   }
 
   private void repair() {
