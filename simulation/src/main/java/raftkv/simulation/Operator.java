@@ -56,8 +56,8 @@ final class Operator {
   /** "Delete at least 100 MB of keys", in segments of 16 MiB. */
   private static final long DELETED_SEGMENTS = 6;
 
-  /** The disk that a node needs beside its data, in segments. */
-  private static final long WORKING_SEGMENTS = 12;
+  /** The disk that a node needs beside its data and its margin, in segments. */
+  private static final long WORKING_SEGMENTS = 8;
 
   /** The margin of a smaller disk, under 1 GiB, may not hold the stored responses. */
   private static final long SMALL_DISK_SEGMENTS = 64;
@@ -342,7 +342,10 @@ final class Operator {
     SimNode newest =
         Collections.max(serving, Comparator.comparingLong(each -> each.machine().appliedIndex()));
     long capacity = node.disk().capacityBytes();
-    long needed = diskBytes(newest) + WORKING_SEGMENTS * world.tuning().segmentBytes();
+    long needed =
+        diskBytes(newest)
+            + node.diskBudget().marginBytes()
+            + WORKING_SEGMENTS * world.tuning().segmentBytes();
     long largest =
         serving.stream().mapToLong(each -> each.disk().capacityBytes()).max().orElseThrow();
     if (needed > capacity && capacity < largest) {
