@@ -14,7 +14,8 @@ import raftkv.raft.TransferResult;
  * Stops a node, for example after SIGTERM, so that open writes still get their answers. First hands
  * leadership to a peer that has the whole log, and tries the next peer after 100 ms. Then waits as
  * a follower until all proposed and forwarded writes are decided. Each phase takes at most 500 ms.
- * Owned by the loop.
+ * The times of the hand-over grow with the round trips and fsyncs, by up to 750 ms. Owned by the
+ * loop.
  *
  * <p>A server also has to send its clients away, and then closes its links. Each of these steps
  * runs cold code on all nodes. They are kept apart from the hand-over and from each other, so that
@@ -24,6 +25,9 @@ final class StopSequence {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long PHASE_NANOS = 500_000_000L;
   private static final long NEXT_TARGET_NANOS = 100_000_000L;
+
+  /** With both phases, this stays below the time after which a stopping server halts. */
+  private static final long MAX_TRANSFER_DELAY_NANOS = 750_000_000L;
 
   /** The time in which a new leader answers the writes that have waited for it. */
   private static final long SETTLE_NANOS = 100_000_000L;
@@ -39,6 +43,7 @@ final class StopSequence {
   private final List<Runnable> whenStopped = new ArrayList<>();
   private final List<NodeId> tried = new ArrayList<>();
   private long phaseEndsNanos;
+  private long transferDelayNanos;
   private boolean draining;
   private @Nullable Runnable dismissClients;
   private long earliestEndNanos = Long.MIN_VALUE;
@@ -94,10 +99,19 @@ final class StopSequence {
     NodeId target = nextTarget();
     if (target != null) {
       tried.add(target);
+      allowFor(context.raft.transferDelayNanos(target));
       TransferResult result = context.raft.transferLeadership(target);
       LOG.debug("transfer to {}: {}", target, result);
     }
-    context.deadlines.at(context.now() + NEXT_TARGET_NANOS, this::onNextTarget);
+    context.deadlines.at(
+        context.now() + NEXT_TARGET_NANOS + transferDelayNanos, this::onNextTarget);
+  }
+
+  /** A second candidate would split the votes with one that is merely slow. */
+  private void allowFor(long delayNanos) {
+    long longer = Math.max(0, Math.min(delayNanos, MAX_TRANSFER_DELAY_NANOS) - transferDelayNanos);
+    transferDelayNanos += longer;
+    phaseEndsNanos += longer;
   }
 
   private void onNextTarget() {

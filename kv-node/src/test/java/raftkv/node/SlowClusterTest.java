@@ -8,6 +8,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.errors.Outcome;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.PeerMessage;
+import raftkv.ports.Transport;
 import raftkv.ports.Written;
 import raftkv.raft.NodeId;
 
@@ -77,6 +79,43 @@ class SlowClusterTest {
 
     assertThat(transfer.result()).isEqualTo(target);
     assertThat(cluster.await(write)).matches(Outcome::isDone);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"400, 1", "2, 340"})
+  void aStoppingLeaderCausesOneElection(long roundTripMillis, long fsyncMillis) {
+    FixedCluster cluster = formed(2, roundTripMillis, fsyncMillis);
+    cluster.pass(1_000);
+    KvNode old = cluster.leaderNow();
+    long term = old.status().raft().term();
+
+    old.stop();
+    cluster.awaitLeaderOtherThan(old);
+
+    assertThat(cluster.leaderNow().status().raft().term()).isEqualTo(term + 1);
+  }
+
+  @Test
+  void theStalenessOfAFollowerIncludesTheDelayOfItsLink() {
+    FixedCluster cluster = formed(1, 2, 1);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
+    Transport.Receiver receiver = cluster.network.at(MemoryHost.addressOf(follower.id)).receiver();
+    long[] delayNanos = {0};
+    cluster.network.loses =
+        (from, message) -> {
+          if (!(message instanceof PeerMessage.Core core
+              && core.envelope().to().equals(follower.id))) {
+            return false;
+          }
+          delayNanos[0] += 20 * MILLI;
+          cluster.time.after(delayNanos[0], () -> receiver.received(from, message, 100));
+          return true;
+        };
+
+    cluster.pass(4_000);
+
+    long staleNanos = cluster.time.nowNanos() - follower.status().raft().freshAsOfNanos();
+    assertThat(staleNanos / MILLI).isGreaterThan(700);
   }
 
   @Test

@@ -409,17 +409,16 @@ final class Leader extends Role {
       return new TransferResult.NoTarget();
     }
     NodeId target = wanted == null ? able.get(0) : wanted;
-    transfer = new Transfer(target, node.now() + transferNanos(target));
+    long nanos = node.config().elections().timeoutMinNanos() + transferDelayNanos(target);
+    transfer = new Transfer(target, node.now() + nanos);
     node.notice(new Notice.TransferStarted(target));
     return new TransferResult.Started(target);
   }
 
-  /** The time for an election, and for the round trips and fsyncs of this cluster. */
-  private long transferNanos(NodeId target) {
+  /** What the round trips and fsyncs of this cluster add to a transfer. */
+  long transferDelayNanos(NodeId target) {
     long roundTrip = Check.present(followers.of(target), "it is a follower").roundTripNanos();
-    long slowness = TRANSFER_COMMITS * Math.max(commitNanos, roundTrip);
-    return node.config().elections().timeoutMinNanos()
-        + Math.min(slowness, node.quorumTimeoutNanos());
+    return Math.min(TRANSFER_COMMITS * Math.max(commitNanos, roundTrip), node.quorumTimeoutNanos());
   }
 
   private boolean mayTakeOver(Progress progress) {
@@ -635,7 +634,7 @@ final class Leader extends Role {
             entries,
             log.commitIndex(),
             round.number(),
-            round.quorumContactAgeNanos(),
+            contactAgeNanos(progress, round),
             answerMayWait,
             node.lateness().reportedByLeaderNanos()));
     int bytes = 0;
@@ -644,6 +643,16 @@ final class Leader extends Role {
     }
     progress.sent(round.number(), entries.size(), bytes);
     progress.toldCommit(log.commitIndex());
+  }
+
+  /**
+   * The age from which a follower dates its state. It includes that follower's own round trip,
+   * because the append may wait in a queue. A silent peer gets the majority's age, which it needs
+   * if it is restoring its log.
+   */
+  private long contactAgeNanos(Progress progress, Round round) {
+    long ownAge = node.now() - Math.max(sinceNanos, progress.contactNanos());
+    return Math.max(round.quorumContactAgeNanos(), followers.responds(progress) ? ownAge : 0);
   }
 
   /**

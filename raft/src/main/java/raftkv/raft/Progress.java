@@ -29,10 +29,15 @@ final class Progress {
   private static final Flight NO_FLIGHT = new Flight(0, 0);
 
   /**
-   * The window of a peer whose disk is full. If it cannot store these appends, it requests a
-   * snapshot, but only after they have stopped (ADR 74).
+   * The window of a peer of an earlier release, which drops what exceeds its queue, or with a full
+   * disk. That one requests a snapshot only after the appends have stopped (ADR 74).
    */
-  private static final int FULL_DISK_MESSAGES = 64;
+  private static final int NARROW_WINDOW_MESSAGES = 64;
+
+  private static final int WIDE_WINDOW_LEVEL = 5;
+
+  /** A longer round trip is a queue. It has to drain, or no renewal is confirmed (ADR 113). */
+  private static final long CONGESTED_NANOS = 600_000_000L;
 
   final NodeId peer;
   final LogCursor cursor = new LogCursor();
@@ -240,12 +245,18 @@ final class Progress {
   boolean mayReplicate(RaftConfig config) {
     return switch (state) {
       case PROBE -> hasNoProbe();
-      case REPLICATE ->
-          window.size() < config.flow().windowMessages()
-              && (abilities.mayAppend() || window.size() < FULL_DISK_MESSAGES)
-              && windowBytes < config.flow().windowBytes();
+      case REPLICATE -> hasRoom(config.flow());
       case SNAPSHOT -> false;
     };
+  }
+
+  private boolean hasRoom(RaftConfig.Flow flow) {
+    boolean isWide = abilities.mayAppend() && newestLevel >= WIDE_WINDOW_LEVEL;
+    boolean isCongested = roundTripNanos() > CONGESTED_NANOS;
+    return window.size() < flow.windowMessages()
+        && (isWide || window.size() < NARROW_WINDOW_MESSAGES)
+        && windowBytes < flow.windowBytes()
+        && (!isCongested || windowBytes < flow.maxAppendBytes());
   }
 
   /**

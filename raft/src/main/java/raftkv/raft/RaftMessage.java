@@ -104,7 +104,8 @@ public sealed interface RaftMessage {
    * @param leaderCommit the leader's commit index
    * @param round a number that rises with each sending of this leader in this term (safety rule
    *     2.1)
-   * @param quorumContactAgeNanos how long ago a majority was known to follow this leader
+   * @param quorumContactAgeNanos how long ago a majority, and the receiver unless it is silent, was
+   *     known to follow this leader
    * @param answerMayWait whether the answer may wait until the entries are durable: the round
    *     serves no heartbeat and no read. Without entries, the append then only announces the commit
    *     index, and needs no answer

@@ -475,6 +475,11 @@ public final class RaftNode {
         + lateness.patientExtraNanos(role.awaitedLatenessNanos());
   }
 
+  /** On a leader: what round trips and fsyncs add to a transfer to that successor. Otherwise 0. */
+  public long transferDelayNanos(NodeId successor) {
+    return role instanceof Leader leader ? leader.transferDelayNanos(successor) : 0;
+  }
+
   /** How long a leader waits for a majority that is connected, but does not answer or store. */
   long quorumTimeoutNanos() {
     return Math.max(QUORUM_TIMEOUT_NANOS, patientTimeoutNanos());

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProgressTest {
   private static final NodeId PEER = new NodeId(2);
@@ -98,11 +100,13 @@ class ProgressTest {
     assertThat(progress.mayReplicate(CONFIG)).isTrue();
   }
 
-  @Test
-  void aPeerWithAFullDiskHasASmallWindow() {
+  @ParameterizedTest
+  @CsvSource({"5, false", "4, true"})
+  void aPeerWithAFullDiskOrOfAnEarlierReleaseHasANarrowWindow(int level, boolean mayAppend) {
     RaftConfig wide = TestConfigs.copy(CONFIG, 100, 2_048, 100);
     replicating();
-    progress.heard(IDENTITY, new Abilities(false, false, false), 2, 2);
+    progress.heard(IDENTITY, new Abilities(true, true, mayAppend), 2, 2);
+    progress.knowsLevel(level, 0);
     for (int sent = 0; sent < 64; sent++) {
       assertThat(progress.mayReplicate(wide)).isTrue();
       progress.sent(2, 1, 10);
@@ -110,7 +114,20 @@ class ProgressTest {
     assertThat(progress.mayReplicate(wide)).isFalse();
 
     heard(3);
+    progress.knowsLevel(5, 0);
     assertThat(progress.mayReplicate(wide)).isTrue();
+  }
+
+  @Test
+  void aQueueOnTheLinkNarrowsTheWindowToOneAppend() {
+    replicating();
+    progress.silentSince(700_000_000);
+    assertThat(progress.mayReplicate(CONFIG)).isTrue();
+    progress.sent(2, 1, 100);
+    assertThat(progress.mayReplicate(CONFIG)).isFalse();
+
+    progress.heard(IDENTITY, Abilities.ALL, 2, 300_000_000);
+    assertThat(progress.mayReplicate(CONFIG)).isTrue();
   }
 
   @Test

@@ -374,9 +374,10 @@ public final class LogRestoration {
     }
 
     private boolean isFromLeaderOfQuorum(Envelope envelope) {
+      long limit = Math.max(QUORUM_CONTACT_NANOS, config.raft().elections().timeoutMaxNanos());
       return envelope.message() instanceof RaftMessage.AppendEntries append
           && append.quorumContactAgeNanos() >= 0
-          && append.quorumContactAgeNanos() <= QUORUM_CONTACT_NANOS;
+          && append.quorumContactAgeNanos() <= limit;
     }
 
     @Override
