@@ -31,12 +31,15 @@ final class SnapshotDemand {
   /** The last entry that could not be applied because a value was lost. */
   private long blockedIndex;
 
-  /** The commit index at the last check, and since when it has had that value. */
+  /** The {@link #storedIndex} at the last check, and since when it has had that value. */
   private long checkedIndex;
 
   private long progressNanos;
 
-  /** The lowest index of a snapshot that would free space, as of the last check. */
+  /**
+   * The lowest index of a snapshot that would free space. While this node is stuck, it does not
+   * follow the commit index, so that the snapshot is still welcome when it arrives.
+   */
   private long stuckIndex;
 
   private int pauseFactor = 1;
@@ -68,6 +71,14 @@ final class SnapshotDemand {
     pauseFactor = Math.min(2 * pauseFactor, MAX_PAUSE_FACTOR);
   }
 
+  /**
+   * How far the log is both committed and durable. The commit index alone shows no progress,
+   * because a node with a full disk goes on applying entries from memory.
+   */
+  private long storedIndex() {
+    return Math.min(context.raft.commitIndex(), context.raft.view().durableIndex());
+  }
+
   private boolean isBlocked() {
     return context.awaitsValues() && blockedIndex == ports.machine().appliedIndex() + 1;
   }
@@ -83,17 +94,17 @@ final class SnapshotDemand {
    */
   private boolean isStuck() {
     long since = context.now() - STUCK_NANOS;
-    if (!context.isDiskFull() || checkedIndex != context.raft.commitIndex()) {
+    if (!context.isDiskFull() || checkedIndex != storedIndex()) {
       return false;
     }
     NodeView view = context.raft.view();
     return progressNanos <= since
-        && (view.freshAsOfNanos() <= since || view.durableIndex() < checkedIndex);
+        && (view.freshAsOfNanos() <= since || view.durableIndex() < context.raft.commitIndex());
   }
 
   private void maybeAsk() {
-    if (checkedIndex != context.raft.commitIndex()) {
-      checkedIndex = context.raft.commitIndex();
+    if (checkedIndex != storedIndex()) {
+      checkedIndex = storedIndex();
       progressNanos = context.now();
     }
     if (!context.isDiskFull()) {
@@ -102,7 +113,9 @@ final class SnapshotDemand {
     }
     SnapshotFile newest = ports.snapshots().newest();
     long covered = newest == null ? 0 : newest.meta().lastIncluded().index();
-    stuckIndex = Math.max(checkedIndex, covered + 1);
+    if (!isStuck() || stuckIndex <= covered) {
+      stuckIndex = Math.max(context.raft.commitIndex(), covered + 1);
+    }
     if (isBlocked()) {
       ask(blockedIndex);
     } else if (context.reportedFence() != null) {
