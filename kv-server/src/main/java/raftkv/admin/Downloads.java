@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -14,7 +15,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
+import raftkv.archive.ArchiveException;
+import raftkv.archive.Base;
 import raftkv.archive.FileName;
+import raftkv.archive.Mark;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.Holdings;
 import raftkv.bucket.ObjectStore;
@@ -55,7 +59,12 @@ final class Downloads implements AutoCloseable {
       return new Input(ToolArguments.path(word), options);
     }
     Copy opened = open(word, options.scratchOr(defaultScratch), progress);
-    return opened.input(opened.choose(options.cluster()), options);
+    String id = opened.choose(options.cluster());
+    Input input = opened.input(id, options);
+    if (input.options().remote() != null && options.until() == null) {
+      opened.refuseOutdatedArchive(id);
+    }
+    return input;
   }
 
   /** The same for each cluster at the URL, unless it names one. The highest indexes come last. */
@@ -237,6 +246,26 @@ final class Downloads implements AutoCloseable {
       return new Input(path.resolve(name), options.from(null));
     }
 
+    /**
+     * An archive stays in the bucket when single backups replace its archiver. A later time proves
+     * nothing on an idle cluster, so the indexes decide.
+     */
+    private void refuseOutdatedArchive(String id) {
+      Cluster cluster = new Cluster(id);
+      String name = cluster.newestBackup();
+      if (name.isEmpty() || name.compareTo(FileName.datedBackup(cluster.lastTime())) <= 0) {
+        return;
+      }
+      long end = cluster.highestIndex();
+      progress.begin("downloading " + name, 0);
+      if (cluster.indexOfBackup(name) > end) {
+        throw new StorageFailure(
+            ExitCode.USAGE,
+            ("a single backup is newer than the archive: name " + root.child(id).child(name))
+                + (", or choose the archive with " + ArchiveOptions.UNTIL + " " + end));
+      }
+    }
+
     private String withUrls(String line) {
       String text = line;
       for (String id : clusterIds) {
@@ -274,6 +303,34 @@ final class Downloads implements AutoCloseable {
 
       long highestIndex() {
         return list(Set.of()).keySet().stream().mapToLong(FileName::lastIndex).reduce(0, Math::max);
+      }
+
+      /** The time of the archive's last write; 1970 if that is unknown. */
+      Instant lastTime() {
+        try {
+          List<Archive.Range> ranges = Archive.survey(path(), this, Set.of()).ranges();
+          Mark last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1).lastMark();
+          return Instant.ofEpochMilli(last == null ? 0 : last.timeMillis());
+        } catch (IOException damaged) {
+          // The tool reports it, if it needs that file.
+          return Instant.EPOCH;
+        }
+      }
+
+      /** 0 if it is gone or damaged, which must not keep anyone from using the archive. */
+      long indexOfBackup(String name) {
+        Path file = path().resolve(name);
+        try {
+          try {
+            return download(name) ? Base.open(file).index() : 0;
+          } finally {
+            Files.deleteIfExists(file);
+          }
+        } catch (ArchiveException damaged) {
+          return 0;
+        } catch (IOException failed) {
+          throw unavailable(failed);
+        }
       }
 
       /** Empty if there is none. */

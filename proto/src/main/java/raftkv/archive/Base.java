@@ -22,7 +22,7 @@ public record Base(Path path, String clusterId, long index, String stateHash, lo
   private static final int FOOTER_POSITION_OFFSET = 36;
 
   /** Reads the header and the footer. */
-  static Base open(Path path) throws IOException {
+  public static Base open(Path path) throws IOException {
     try (FileBytes file = FileBytes.open(path)) {
       ByteBuffer header = file.readChecked(0, HEADER_BYTES);
       if (header.getInt(0) != MAGIC) {

@@ -5,6 +5,9 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -26,6 +29,10 @@ public record FileName(boolean isBase, long firstIndex, long lastIndex) {
   private static final Pattern NAME =
       Pattern.compile("base-([0-8]\\d{18})\\.snap|log-([0-8]\\d{18})-([0-8]\\d{18})\\.seg");
 
+  private static final DateTimeFormatter DATED_BACKUP =
+      DateTimeFormatter.ofPattern("'kv-backup-'yyyyMMdd'T'HHmmss.SSS'Z.snap'")
+          .withZone(ZoneOffset.UTC);
+
   static final Comparator<FileName> ORDER =
       Comparator.comparing((FileName name) -> !name.isBase)
           .thenComparingLong(FileName::firstIndex)
@@ -42,6 +49,11 @@ public record FileName(boolean isBase, long firstIndex, long lastIndex) {
   /** Whether a directory is named after a cluster, whose files it holds. */
   public static boolean isClusterId(String name) {
     return name.matches("[0-9a-f]{32}");
+  }
+
+  /** The name of a single backup that starts at this time. */
+  public static String datedBackup(Instant time) {
+    return DATED_BACKUP.format(time);
   }
 
   /** Whether {@code kv-cli backup} has named a single backup by its time. These sort by age. */

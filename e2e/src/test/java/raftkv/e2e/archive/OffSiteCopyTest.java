@@ -15,6 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
 
 /** What {@link Weeks} does not provoke: damage in the bucket, and what the tools fetch from it. */
 class OffSiteCopyTest {
@@ -138,6 +139,34 @@ class OffSiteCopyTest {
     idle(Site.HOUR);
 
     assertThat(objects()).contains(base);
+  }
+
+  @Test
+  void anArchiveIsNotTakenForTheNewestStateOnceASingleBackupIsAhead() throws IOException {
+    days(1);
+    site.close();
+    long end = site.cluster.lastIndex();
+    copyASingleBackup();
+    assertThat(run("extract", "--prefix=", "--scratch-dir=" + directory))
+        .as("the cluster was idle")
+        .startsWith("CLEAN");
+
+    site.run(5_000, 1);
+    BucketUrl backup = copyASingleBackup();
+
+    assertThat(run("restore", "--id=1", "--data-dir=" + directory.resolve("node")))
+        .startsWith("USAGE")
+        .contains(backup.toString(), "--until " + end);
+    assertThat(extract("" + end)).startsWith("CLEAN");
+    assertThat(oracle.run("extract", backup, "--prefix=", "--scratch-dir=" + directory))
+        .contains("as of index " + site.cluster.lastIndex());
+  }
+
+  private BucketUrl copyASingleBackup() throws IOException {
+    String name = FileName.datedBackup(Instant.ofEpochMilli(site.now));
+    BucketUrl object = URL.child(site.cluster.id()).child(name);
+    site.bucket.put(object, site.cluster.backup());
+    return object;
   }
 
   @Test

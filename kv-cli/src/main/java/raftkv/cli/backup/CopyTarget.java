@@ -26,7 +26,7 @@ public record CopyTarget(BucketUrl url, ObjectStore store) {
       Path file, String clusterId, Instant time, @Nullable Integer keep, Consumer<String> notes)
       throws IOException {
     BucketUrl directory = directoryOf(clusterId);
-    String name = DatedBackups.nameAt(time);
+    String name = FileName.datedBackup(time);
     store.put(directory.child(name), file);
     notes.accept("copied to " + directory.child(name));
     if (keep == null) {

@@ -4,8 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.stream.Stream;
 import raftkv.archive.FileName;
@@ -15,20 +13,12 @@ import raftkv.os.OperatingSystem;
  * The backups in a directory that are named by their time. Files of other names are not touched.
  */
 record DatedBackups(Path directory) {
-  private static final DateTimeFormatter NAME =
-      DateTimeFormatter.ofPattern("'kv-backup-'yyyyMMdd'T'HHmmss.SSS'Z.snap'")
-          .withZone(ZoneOffset.UTC);
-
   /** Returns the name for a backup of this time. Creates the directory if it does not exist. */
   Path at(Instant time) throws IOException {
     if (!Files.exists(directory)) {
       Files.createDirectories(directory, OperatingSystem.privateDirectory());
     }
-    return directory.resolve(nameAt(time));
-  }
-
-  static String nameAt(Instant time) {
-    return NAME.format(time);
+    return directory.resolve(FileName.datedBackup(time));
   }
 
   /** Deletes the oldest backups beyond that number. The newest one always stays. */
