@@ -66,7 +66,7 @@ class MemoryIT {
     }
   }
 
-  /** ADR 38: the node refuses writes that do not fit, and accepts them again after deletes. */
+  /** ADR 62: the node refuses writes that do not fit, and accepts them again after deletes. */
   @Test
   void nodeWithFullHeapAcceptsOnlyDeletes() {
     Certificates certificates = Certificates.in(directory);

@@ -10,7 +10,7 @@ import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.Written;
 
-/** The size of the log's files. Each entry of an idle cluster takes 8 KiB there (ADR 39). */
+/** The size of the log's files. Each entry of an idle cluster takes 8 KiB there (ADR 61). */
 class LogOnDiskTest {
   private static final int ENTRIES_A_FILE = 8;
   private static final long FILE = (ENTRIES_A_FILE * 8 + 4) * 1_024L;

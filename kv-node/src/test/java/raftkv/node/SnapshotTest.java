@@ -202,7 +202,7 @@ class SnapshotTest {
     assertThat(cluster.await(leader.write("k=after"))).matches(Outcome::isDone);
   }
 
-  /** A snapshot does not help if the state is too large; only deletes do (ADR 38). */
+  /** A snapshot does not help if the state is too large; only deletes do (ADR 62). */
   @Test
   void acceptsOnlyDeletesWhenTheStateFillsTheHeap() {
     FixedCluster cluster =

@@ -153,7 +153,7 @@ final class StoredAnswerTest {
     assertThat(none.machine.storedAnswerBytes()).isZero();
   }
 
-  /** ADR 38 counts the whole state. Completed requests stay when their answers are dropped. */
+  /** ADR 62 counts the whole state. Completed requests stay when their answers are dropped. */
   @Test
   void completedRequestsWithoutAnswersAreCounted() {
     TestLog none = TestLog.with(KvLimits.DEFAULTS.withMaxStoredAnswerBytes(0).withMaxSessions(4));

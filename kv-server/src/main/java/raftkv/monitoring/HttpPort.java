@@ -32,7 +32,7 @@ import raftkv.tls.NodeCertificate;
 
 /**
  * The port for monitoring. It has its own network thread, so that it responds while the node starts
- * or stalls. A slow client holds no thread, and cannot keep others out (ADR 58).
+ * or stalls. A slow client holds no thread, and cannot keep others out (ADR 44).
  */
 public final class HttpPort implements AutoCloseable {
   /** A further connection replaces the oldest. */

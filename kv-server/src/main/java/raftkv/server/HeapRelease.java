@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 import raftkv.ports.EventLoop;
 
 /**
- * Returns unused heap to the operating system after a burst (ADR 80).
+ * Returns unused heap to the operating system after a burst (ADR 41).
  *
  * <p>G1 shrinks the heap only during a concurrent cycle, which a quiet node does not reach for
  * hours. G1's periodic collections start such cycles, but would mark an idle node's heap again and

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /**
  * A range of an old sequence, and the range of a new one that replaces it. The ends are exclusive.
  *
- * <p>The search for the fewest edits has a bound (ADR 108). Beyond it, the result is one edit from
+ * <p>The search for the fewest edits has a bound (ADR 44). Beyond it, the result is one edit from
  * the first difference to the last, which is still correct.
  */
 public record Edit(int oldFrom, int oldTo, int newFrom, int newTo) {

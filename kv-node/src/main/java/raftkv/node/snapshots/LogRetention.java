@@ -12,7 +12,7 @@ import raftkv.ports.SnapshotFile;
 import raftkv.raft.SnapshotMeta;
 
 /**
- * Decides how much of the log before the newest snapshot is kept, and drops the rest (ADR 39, 61).
+ * Decides how much of the log before the newest snapshot is kept, and drops the rest (ADR 61).
  * Owned by the loop.
  */
 final class LogRetention {

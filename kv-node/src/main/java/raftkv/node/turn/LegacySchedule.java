@@ -4,7 +4,7 @@ import raftkv.ports.MemoryPlan;
 
 /**
  * When a snapshot is due below level 3, where the log must fit into the heap because older releases
- * load all of it (ADR 37, 38).
+ * load all of it (ADR 61).
  *
  * @param lastBytes the size of the last snapshot; 0 if there is none
  * @param rank see {@link SnapshotPolicy#checkpointBytes}
