@@ -70,7 +70,8 @@ record Job(String script, Process process, Path out, Path err) {
     return read(err);
   }
 
-  private String output() {
+  /** The standard output and the standard error so far. */
+  String output() {
     return read(out) + read(err);
   }
 
