@@ -256,6 +256,10 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
 
   @Override
   public void checkProgress() {
+    if (reservation == Reservation.WAITING) {
+      // The grant is still on its way from another thread.
+      return;
+    }
     if (receivedBytes >= bytesDueAtNextCheck) {
       bytesDueAtNextCheck = receivedBytes + MIN_PROGRESS_BYTES;
     } else if (reservation == Reservation.RECEIVING) {
