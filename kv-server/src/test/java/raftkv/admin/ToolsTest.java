@@ -197,7 +197,9 @@ final class ToolsTest {
     refused(ExitCode.USAGE, "[--json] DIR", "verify", "a", "b");
     refused(ExitCode.USAGE, "[--json] FILE", "snapshot-dump", "--all");
     assertThat(run("verify", "--help").out)
-        .containsExactly("kv-server verify [--replay [--scratch-dir DIR]] [--json] DIR|FILE");
+        .containsExactly(
+            "kv-server verify [--replay] [--max-age DURATION] [--scratch-dir DIR] [--json]"
+                + " DIR|FILE|URL");
   }
 
   /** The exit code is that of a start on the same files. */
