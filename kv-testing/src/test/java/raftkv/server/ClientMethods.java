@@ -35,6 +35,7 @@ final class ClientMethods {
     SENDS(
         """
         AsyncKv: put put put get delete deleteIf deleteRange compareAndSet txn list list count count
+        AsyncKv: deleteOmittingEntry
         AsyncKv: watch openLease lock lock elect leaderOf fateOf cancel
         AuthCalls: enable disable isEnabled addUser addUserWithoutPassword deleteUser changePassword
         AuthCalls: grantRole revokeRole users rolesOf addRole deleteRole roles permissionsOf
