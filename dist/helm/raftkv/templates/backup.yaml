@@ -18,7 +18,9 @@ spec:
       {{- if .Values.maintenance }}
       command: {{ include "raftkv.idle" . }}
       {{- else if .Values.backup.follow }}
-      command: [kv-cli, backup, --follow, /backups/archive, --keep, {{ quote .Values.backup.keep }}]
+      command: [kv-cli, backup, --follow, /backups/archive, --keep, {{ quote .Values.backup.keep }}
+        {{- /* The endpoints are the release's own pods, and a restore from a survivor or a file leaves no record. */}}
+        {{- if (.Values.restore | default dict).from }}, --accept-restored{{ end }}]
       {{- else }}
       command: [kv-cli, backup, --keep, {{ quote .Values.backup.keep }}, /backups]
       {{- end }}

@@ -40,7 +40,8 @@ spec:
       containers:
         - name: restore
           {{- include "raftkv.container" . | nindent 10 }}
-          command: [kv-server, restore, --id, {{ quote $id }}, --data-dir, /data/node]
+          {{- /* The ConfigMap decides whether a restore may be repeated. */}}
+          command: [kv-server, restore, --again, --id, {{ quote $id }}, --data-dir, /data/node]
           args: {{ toJson $arguments }}
           {{- include "raftkv.s3Container" . | indent 10 }}
           env:

@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -67,14 +68,37 @@ final class Downloads implements AutoCloseable {
     return input;
   }
 
-  /** The same for each cluster at the URL, unless it names one. The highest indexes come last. */
-  List<Input> resolveAll(String word, Path scratch, Progress progress) throws ToolArguments.Wrong {
+  /**
+   * The same for each cluster at the URL, unless one is named. The highest indexes come last. An
+   * earlier cluster is skipped if its backups have expired.
+   *
+   * @param needsOne whether several clusters are an error
+   */
+  List<Input> resolveAll(
+      String word,
+      ArchiveOptions options,
+      boolean needsOne,
+      Progress progress,
+      Consumer<String> notes)
+      throws ToolArguments.Wrong {
     if (!BucketUrl.isUrl(word)) {
-      return List.of(new Input(ToolArguments.path(word), ArchiveOptions.NONE));
+      return List.of(new Input(ToolArguments.path(word), options));
     }
-    Copy opened = open(word, scratch, progress);
-    List<String> ids = opened.named == null ? opened.byIndex() : List.of(opened.choose(null));
-    return ids.stream().map(id -> opened.input(id, ArchiveOptions.NONE)).toList();
+    Copy opened = open(word, Objects.requireNonNull(options.scratch()), progress);
+    if (needsOne || opened.named != null || options.cluster() != null) {
+      return List.of(opened.input(opened.choose(options.cluster()), options));
+    }
+    List<String> ids = opened.byIndex();
+    List<Input> inputs = new ArrayList<>();
+    for (String id : ids) {
+      if (id.equals(ids.get(ids.size() - 1)) || opened.hasBackup(id)) {
+        inputs.add(opened.input(id, options));
+      } else {
+        notes.accept(
+            "warning: skipping " + opened.root.child(id) + ", which has no base or backup");
+      }
+    }
+    return inputs;
   }
 
   /** The bucket that was resolved; null for a path. */
@@ -228,6 +252,11 @@ final class Downloads implements AutoCloseable {
           .filter(id -> !id.equals(clusterId))
           .mapToLong(id -> new Cluster(id).highestIndex())
           .reduce(0, Math::max);
+    }
+
+    private boolean hasBackup(String id) {
+      Cluster cluster = new Cluster(id);
+      return cluster.hasBase() || !cluster.newestBackup().isEmpty();
     }
 
     private Input input(String id, ArchiveOptions options) {

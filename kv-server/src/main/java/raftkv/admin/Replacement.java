@@ -45,7 +45,7 @@ final class Replacement implements AutoCloseable {
   private static final String ASIDE = "replaced-";
   private static final String LOCK = "lock";
 
-  /** A digest of the command and of the files that it wrote, and then its result. */
+  /** Three lines: a digest of the command, one of the files that it wrote, and its result. */
   private static final String RECEIPT = "restored";
 
   private static final DateTimeFormatter TIME =
@@ -76,18 +76,30 @@ final class Replacement implements AutoCloseable {
     nameOldFiles();
   }
 
-  /** The result of this very command, if it has succeeded and no node has run since; else null. */
+  /** The result of this very command, if it has created the directory's data; else null. */
   @Nullable String earlierResult(List<String> command) throws IOException {
-    Path receipt = directory.resolve(RECEIPT);
-    List<String> lines = Files.exists(receipt) ? Files.readAllLines(receipt) : List.of();
-    return lines.size() == 2 && lines.get(0).equals(digest(command, directory))
-        ? lines.get(1)
-        : null;
+    List<String> lines = receipt();
+    return lines.size() == 3 && lines.get(0).equals(digest(command)) ? lines.get(2) : null;
   }
 
-  /** A node that starts always writes to its log. */
-  private static String digest(List<String> command, Path node) throws IOException {
-    StringBuilder text = new StringBuilder(command.toString());
+  /**
+   * Whether the files differ from the restored ones. A node that starts always writes to its log.
+   */
+  boolean hasNodeRun() throws IOException {
+    return !receipt().contains(digest(directory));
+  }
+
+  private List<String> receipt() throws IOException {
+    Path receipt = directory.resolve(RECEIPT);
+    return Files.exists(receipt) ? Files.readAllLines(receipt) : List.of();
+  }
+
+  private static String digest(List<String> command) {
+    return RestoredIdentities.digestOf(command.toString());
+  }
+
+  private static String digest(Path node) throws IOException {
+    StringBuilder text = new StringBuilder();
     for (Path file : contents(node)) {
       if (DataDirectory.isNodeFile(nameOf(file))) {
         text.append(List.of(nameOf(file), Files.size(file), Files.getLastModifiedTime(file)));
@@ -111,7 +123,7 @@ final class Replacement implements AutoCloseable {
     Path node = stage();
     Files.deleteIfExists(node.resolve(LOCK));
     if (!contents(node).isEmpty()) {
-      List<String> receipt = List.of(digest(command, node), result);
+      List<String> receipt = List.of(digest(command), digest(node), result);
       Files.write(
           node.resolve(RECEIPT), receipt, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
     }

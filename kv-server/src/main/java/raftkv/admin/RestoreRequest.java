@@ -55,6 +55,7 @@ record RestoreRequest(
   static final String UNCOMMITTED = "--uncommitted";
 
   static final String REPLACE = "--replace";
+  static final String AGAIN = "--again";
   static final String JOIN = "--join";
   static final String SKIP_DAMAGED = "--skip-damaged";
   static final String KEEP_LEASES = "--keep-leases";
@@ -92,6 +93,12 @@ record RestoreRequest(
         names = REPLACE,
         description = "once the restore has succeeded, move the old data into a subdirectory")
     boolean replace;
+
+    @Option(
+        names = AGAIN,
+        description =
+            "restore although the same command has created the data that the node has used")
+    boolean again;
 
     @Option(
         names = JOIN,

@@ -72,19 +72,25 @@ final class RestoreTool {
   }
 
   /** Returns the result. */
-  private String replace(RestoreRequest.Options options, List<String> command, long nowMillis)
+  private String replace(RestoreRequest.Options options, List<String> words, long nowMillis)
       throws IOException, ToolArguments.Wrong {
     RestoreRequest request = options.join ? null : RestoreRequest.of(options, nowMillis);
+    List<String> command = words.stream().filter(w -> !w.equals(RestoreRequest.AGAIN)).toList();
     NodeId self = options.self();
     Path directory = ToolArguments.path(options.directory);
     try (Replacement replacement =
         new Replacement(directory, disks.apply(directory), self, nowMillis, this::note)) {
       replacement.recover();
       String result = replacement.earlierResult(command);
-      if (result != null) {
+      if (result != null && !replacement.hasNodeRun()) {
         note("this command has already succeeded, and changes nothing");
         return result;
       }
+      // Success would be wrong too: months later, the same words mean newer data.
+      ToolArguments.check(
+          result == null || options.again,
+          "this command has already succeeded, and the node has run since: start it, or, to set its"
+              + (" writes aside and restore anew, add " + RestoreRequest.AGAIN));
       if (request == null) {
         result = "node " + self + " is empty, and joins the restored node when it starts";
       } else {

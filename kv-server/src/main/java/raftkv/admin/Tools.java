@@ -61,6 +61,12 @@ public final class Tools {
         paramLabel = "DURATION",
         description = "for an archive, fail if its newest write is older than this, such as 1h")
     @Nullable String maxAge;
+
+    @Option(
+        names = ArchiveOptions.CLUSTER,
+        paramLabel = "ID",
+        description = "of an archive with several clusters, check only this one")
+    @Nullable String cluster;
   }
 
   /** Whether the command line names a tool, instead of options of a node. */
@@ -139,7 +145,7 @@ public final class Tools {
       Printer printer = new Printer(out, options.json ? Printer.Form.JSON : Printer.Form.TEXT);
       Tool tool =
           options instanceof VerifyOptions verify
-              ? verifyTool(path, verify, downloads, progress, nowMillis)
+              ? verifyTool(path, verify, downloads, progress, errors, nowMillis)
               : dumpTool(name, Path.of(path), progress);
       return tool.run(printer, progress);
     } catch (ToolArguments.Wrong wrong) {
@@ -161,7 +167,12 @@ public final class Tools {
   }
 
   private static Tool verifyTool(
-      String word, VerifyOptions options, Downloads downloads, Progress progress, long nowMillis)
+      String word,
+      VerifyOptions options,
+      Downloads downloads,
+      Progress progress,
+      Consumer<String> notes,
+      long nowMillis)
       throws IOException, ToolArguments.Wrong, Tool.WrongFile {
     Instant oldestWrite = null;
     if (options.maxAge != null) {
@@ -171,8 +182,14 @@ public final class Tools {
       oldestWrite = Instant.ofEpochMilli(nowMillis).minus(age);
     }
     Path scratch = Path.of(options.scratch);
-    List<Downloads.Input> inputs = downloads.resolveAll(word, scratch, progress);
-    rejectForeign(inputs.get(0).path(), progress);
+    ArchiveOptions archive = new ArchiveOptions(null, 0, scratch, options.cluster, null);
+    List<Downloads.Input> inputs =
+        downloads.resolveAll(word, archive, oldestWrite != null, progress, notes);
+    Downloads.Input first = inputs.get(0);
+    rejectForeign(first.path(), progress);
+    if (!first.options().isArchive(first.path())) {
+      first.options().rejectPoints(first.path());
+    }
     return new VerifyTool(inputs, options.replay ? new RestoreDrill(scratch) : null, oldestWrite);
   }
 
@@ -243,7 +260,8 @@ public final class Tools {
       case "wal-dump" -> "kv-server wal-dump [--json] DIR";
       case "snapshot-dump" -> "kv-server snapshot-dump [--json] FILE";
       default ->
-          "kv-server verify [--replay] [--max-age DURATION] [--scratch-dir DIR] [--json] DIR|FILE|URL";
+          "kv-server verify [--replay] [--max-age DURATION] [--from-cluster ID]"
+              + " [--scratch-dir DIR] [--json] DIR|FILE|URL";
     };
   }
 }

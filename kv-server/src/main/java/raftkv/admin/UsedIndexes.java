@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,11 +24,11 @@ import raftkv.os.OperatingSystem;
  * <p>A cluster may have issued up to {@link RestoreRequest#DEFAULT_GAP} indexes after the last one
  * that is known. That is the end of its archive, or the start of the range that its restore has
  * recorded. The records are in {@code restores}, in a bucket or a directory that {@code kv-cli
- * backup} manages. Their names say all that is needed: {@code FIRST-LAST-TAG}, where the tag is the
- * same for all members of one restore.
+ * backup} manages. Their names say all that is needed: {@code FIRST-LAST-CLUSTER-TAG}, where the
+ * tag is the same for all members of one restore.
  */
 final class UsedIndexes {
-  private static final String RECORD = "[0-8]\\d{18}-[0-8]\\d{18}-[0-9a-f]{16}";
+  private static final String RECORD = "[0-8]\\d{18}-[0-8]\\d{18}-[0-9a-f]{32}-[0-9a-f]{16}";
 
   private final RestoreRequest request;
   private final RestoreSource source;
@@ -103,14 +102,16 @@ final class UsedIndexes {
   }
 
   /**
-   * Records the range that begins at the new cluster's first index.
+   * Records the range that begins at the new cluster's first index. The source's machine must have
+   * that cluster's state by now.
    *
    * @param isGapGiven whether the operator answers for the gap, if a bucket refuses the record
    */
   void record(long firstIndex, String description, boolean isGapGiven, Consumer<String> notes)
       throws IOException {
     long lastIndex = firstIndex + DEFAULT_GAP - 1;
-    String name = String.format(Locale.ROOT, "%019d-%019d-%s", firstIndex, lastIndex, tag());
+    String cluster = String.valueOf(source.machine().clusterId());
+    String name = FileName.restoreRecord(firstIndex, lastIndex, cluster, tag());
     try {
       write(name, (description + "\n").getBytes(StandardCharsets.UTF_8));
     } catch (IOException refused) {
@@ -167,7 +168,8 @@ final class UsedIndexes {
   }
 
   private static long lastOf(String record) {
-    return Long.parseLong(record, record.indexOf('-') + 1, record.lastIndexOf('-'), 10);
+    int start = record.indexOf('-') + 1;
+    return Long.parseLong(record, start, record.indexOf('-', start), 10);
   }
 
   private String tag() {

@@ -52,7 +52,8 @@ import raftkv.storage.wal.WalConfig;
  *
  * @param drill what {@code --replay} adds for an archive; null without that option
  * @param inputs one path, or the clusters in a bucket, with the highest indexes last
- * @param oldestWrite {@code --max-age}: the newest write must not be before this; null if unset
+ * @param oldestWrite {@code --max-age}: the newest write must not be before this; null if unset.
+ *     With it, there is only one input
  */
 record VerifyTool(
     List<Downloads.Input> inputs, @Nullable RestoreDrill drill, @Nullable Instant oldestWrite)
@@ -61,11 +62,10 @@ record VerifyTool(
 
   @Override
   public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
-    Archive newest = null;
     for (Downloads.Input input : inputs) {
       Path path = input.path();
       if (input.options().isArchive(path)) {
-        newest = archive(input, printer, progress);
+        archive(input, printer, progress);
       } else if (inputs.size() == 1 && (drill != null || oldestWrite != null)) {
         throw new StorageFailure(
             ExitCode.USAGE,
@@ -77,9 +77,6 @@ record VerifyTool(
         backup(path, printer, progress);
       }
     }
-    if (oldestWrite != null) {
-      checkAge(newest, oldestWrite, printer);
-    }
     printer.accept(
         DumpLine.of("result", ".", 0)
             .with("faults", printer.faults())
@@ -87,12 +84,13 @@ record VerifyTool(
     return printer.exitCode();
   }
 
-  /** Returns the cluster with the highest indexes. */
-  private Archive archive(Downloads.Input input, Printer printer, Progress progress)
+  private void archive(Downloads.Input input, Printer printer, Progress progress)
       throws IOException {
     Archive all = check(input, progress);
-    List<String> ids =
-        input.options().remote() == null ? all.clusterIds() : List.of(all.clusterId());
+    List<String> ids = clustersToCheck(all, input.options());
+    if (ids.size() == 1 && !ids.get(0).equals(all.clusterId())) {
+      all = all.of(ids.get(0));
+    }
     Set<Problem> printed = new HashSet<>();
     if (ids.size() < 2) {
       cluster(all, printed, printer);
@@ -108,7 +106,22 @@ record VerifyTool(
     for (String id : ids) {
       replay(input, id, printer, progress);
     }
-    return ids.size() < 2 ? all : all.of(ids.get(ids.size() - 1));
+    if (oldestWrite != null) {
+      checkAge(all, oldestWrite, printer);
+    }
+  }
+
+  /** An age is that of one cluster: a rehearsal's writes must not hide a dead archiver. */
+  private List<String> clustersToCheck(Archive all, ArchiveOptions options) {
+    List<String> ids = options.remote() == null ? all.clusterIds() : List.of(all.clusterId());
+    String chosen = options.cluster();
+    if (chosen == null ? oldestWrite != null && ids.size() > 1 : !ids.contains(chosen)) {
+      throw new StorageFailure(
+          ExitCode.USAGE,
+          (chosen == null ? "--max-age checks one cluster" : "there is no cluster " + chosen)
+              + (": give " + ArchiveOptions.CLUSTER + " one of " + String.join(", ", ids)));
+    }
+    return chosen == null ? ids : List.of(chosen);
   }
 
   private static Archive check(Downloads.Input input, Progress progress) throws IOException {
@@ -123,9 +136,9 @@ record VerifyTool(
   }
 
   /** Nothing in an archive marks its end, so only the time shows that its newest files are lost. */
-  private static void checkAge(@Nullable Archive archive, Instant oldestWrite, Printer printer)
+  private static void checkAge(Archive archive, Instant oldestWrite, Printer printer)
       throws IOException {
-    List<Archive.Range> ranges = archive == null ? List.of() : archive.ranges();
+    List<Archive.Range> ranges = archive.ranges();
     Mark last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1).lastMark();
     if (last == null || last.timeMillis() < oldestWrite.toEpochMilli()) {
       fault(

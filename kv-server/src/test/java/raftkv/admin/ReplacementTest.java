@@ -85,7 +85,7 @@ final class ReplacementTest extends ArchiveFixture {
   }
 
   @Test
-  void aRepetitionChangesNothingUntilTheNodeHasRun() throws IOException {
+  void aRepetitionChangesNothingUnlessAskedTo() throws IOException {
     String first = run(archive, "--replace").cluster();
     assertThat(run(archive, "--replace").cluster()).isEqualTo(first);
     assertThat(setAside()).isEmpty();
@@ -98,7 +98,13 @@ final class ReplacementTest extends ArchiveFixture {
     }
     Files.setLastModifiedTime(directory.resolve("identity"), FileTime.fromMillis(0));
 
-    assertThat(run(archive, "--replace").cluster()).isNotEqualTo(first);
+    assertThat(run(archive, "--replace").expect(USAGE).err()).contains("add --again");
+    assertThat(setAside()).isEmpty();
+
+    String second = run(archive, "--replace", "--again").cluster();
+    assertThat(second).isNotEqualTo(first);
+    assertThat(run(archive, "--replace", "--again").cluster()).isEqualTo(second);
+    assertThat(run(archive, "--replace").cluster()).isEqualTo(second);
     assertThat(setAside()).hasSize(1);
   }
 

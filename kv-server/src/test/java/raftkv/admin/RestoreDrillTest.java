@@ -9,6 +9,7 @@ import static raftkv.errors.ExitCode.USAGE;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import raftkv.archive.FileName;
@@ -82,6 +83,29 @@ final class RestoreDrillTest extends ArchiveFixture {
         .contains("no write with a time follows the base");
     assertThat(ToolRun.of("verify", "--max-age=soon", archive).expect(USAGE).err())
         .contains("--max-age: ");
+  }
+
+  @Test
+  void theAgeOfSeveralClustersNeedsAChoice() throws IOException {
+    String dead = String.valueOf(old.machine.clusterId());
+    ClusterId rehearsal = new ClusterId(1, 1);
+    old.now = old.now.plusSeconds(7_200);
+    old.continueAsRestored(rehearsal, GAP);
+    old.archiveBase(archive);
+    old.put("b", "2");
+    old.archiveLog(archive);
+
+    assertThat(checkAge().expect(USAGE).err()).contains("--from-cluster", dead, "" + rehearsal);
+    assertThat(checkAge("--from-cluster=" + dead).expect(DAMAGED).out())
+        .contains("the archiver has stopped");
+    checkAge("--from-cluster=" + rehearsal).expect(CLEAN);
+    assertThat(checkAge("--from-cluster=other").expect(USAGE).err()).contains("no cluster other");
+  }
+
+  private ToolRun checkAge(Object... options) {
+    Stream<Object> words = Stream.of("verify", "--max-age=1h", archive);
+    return ToolRun.at(
+        old.now.toEpochMilli(), file -> null, Stream.concat(words, Stream.of(options)).toArray());
   }
 
   @Test

@@ -198,8 +198,8 @@ final class ToolsTest {
     refused(ExitCode.USAGE, "[--json] FILE", "snapshot-dump", "--all");
     assertThat(run("verify", "--help").out)
         .containsExactly(
-            "kv-server verify [--replay] [--max-age DURATION] [--scratch-dir DIR] [--json]"
-                + " DIR|FILE|URL");
+            "kv-server verify [--replay] [--max-age DURATION] [--from-cluster ID]"
+                + " [--scratch-dir DIR] [--json] DIR|FILE|URL");
   }
 
   /** The exit code is that of a start on the same files. */

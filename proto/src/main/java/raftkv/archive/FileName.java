@@ -51,6 +51,16 @@ public record FileName(boolean isBase, long firstIndex, long lastIndex) {
     return name.matches("[0-9a-f]{32}");
   }
 
+  /** The name in {@link #RESTORES} of the restore that has created a cluster. */
+  public static String restoreRecord(long firstIndex, long lastIndex, String cluster, String tag) {
+    return String.format(Locale.ROOT, "%019d-%019d-%s-%s", firstIndex, lastIndex, cluster, tag);
+  }
+
+  /** Whether a name is the {@link #restoreRecord} of this cluster. */
+  public static boolean isRestoreOf(String name, String clusterId) {
+    return name.contains("-" + clusterId + "-");
+  }
+
   /** The name of a single backup that starts at this time. */
   public static String datedBackup(Instant time) {
     return DATED_BACKUP.format(time);

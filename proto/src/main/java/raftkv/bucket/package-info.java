@@ -6,7 +6,7 @@
  *   s3://BUCKET/PREFIX/CLUSTER/base-INDEX.snap        the files of an archive
  *                              log-FIRST-LAST.seg
  *                              kv-backup-TIME.snap    single backups
- *                      restores/FIRST-LAST-TAG        the indexes that a restore has taken
+ *                      restores/FIRST-LAST-ID-TAG     the indexes that a restore has taken
  * </pre>
  */
 @NullMarked

@@ -69,10 +69,9 @@ final class ModelCluster {
   }
 
   /** A cluster that is restored from this one's present state, and starts at an index. */
-  ModelCluster restored(long start) {
+  ModelCluster restored(long start, ClusterId id) {
     long end = lastIndex();
-    Membership members =
-        new Membership(new ClusterId(start, 1), List.of(new Membership.Named(NODE, DATA, false)));
+    Membership members = new Membership(id, List.of(new Membership.Named(NODE, DATA, false)));
     return new ModelCluster(
         () -> {
           KvStateMachine restored = twinUntil(end).machine;

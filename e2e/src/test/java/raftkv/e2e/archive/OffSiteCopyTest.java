@@ -1,5 +1,6 @@
 package raftkv.e2e.archive;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.e2e.archive.ModelBucket.URL;
 import static raftkv.e2e.archive.Site.DAY;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -182,13 +184,83 @@ class OffSiteCopyTest {
         .contains("warning: the restore cannot be recorded");
   }
 
+  /** Replaces the cluster by one that is restored from the bucket. */
+  private void restore(String gap) {
+    long end = site.cluster.lastIndex();
+    run("restore", "--id=1", "--data-dir=" + directory.resolve("first"), "--index-gap=" + gap);
+    site.cluster = site.cluster.restored(end + Long.parseLong(gap), oracle.restoredId());
+  }
+
+  @Test
+  void theArchiverWaitsUntilItCanReadTheRecordOfARestore() {
+    days(1);
+    restore("1000000000");
+    site.bucket.faults = () -> ModelBucket.Fault.REFUSED;
+    site.run(20_000, 0);
+    assertThat(site.succeeded).isZero();
+    assertThat(site.log.toString(UTF_8)).contains("the records of restores cannot be read");
+
+    site.bucket.faults = () -> ModelBucket.Fault.NONE;
+    site.run(20_000, 0);
+
+    assertThat(site.succeeded).isOne();
+  }
+
+  @Test
+  void theDrillChecksTheAgeOfTheClusterThatItIsGiven() {
+    days(1);
+    String old = site.cluster.id();
+    restore("1000000000");
+    idle(MINUTE);
+    site.run(20_000, 1);
+    idle(MINUTE);
+
+    assertThat(drill("--max-age=1h")).startsWith("USAGE").contains(URL + "/" + old + "  indexes");
+    assertThat(drill("--max-age=1h", "--from-cluster=" + old))
+        .startsWith("DAMAGED")
+        .contains("the archiver has stopped");
+    assertThat(drill("--max-age=1h", "--from-cluster=" + site.cluster.id())).startsWith("CLEAN");
+  }
+
+  @Test
+  void theDrillSkipsAnOldClusterWhoseBasesHaveExpiredButNotTheNewest() {
+    days(1);
+    String old = site.cluster.id();
+    restore("1000000000");
+    idle(MINUTE);
+
+    expireBasesOf(old);
+    assertThat(drill())
+        .startsWith("CLEAN")
+        .contains("warning: skipping " + URL.child(old), "replayed base=");
+    assertThat(drill("--max-age=1h")).startsWith("USAGE").contains(old, site.cluster.id());
+
+    site.run(20_000, 1);
+    idle(MINUTE);
+    expireBasesOf(site.cluster.id());
+    // The oracle counts this exit code as a refusal only in a read-only bucket.
+    site.bucket.allowsWrites = false;
+    assertThat(drill()).startsWith("UNAVAILABLE").contains(site.cluster.id() + " has no backup");
+  }
+
+  private String drill(String... options) {
+    Stream<String> always = Stream.of("--replay", "--scratch-dir=" + directory);
+    return run("verify", Stream.concat(always, Stream.of(options)).toArray(String[]::new));
+  }
+
+  private void expireBasesOf(String id) {
+    site.bucket.objects.keySet().removeIf(key -> key.contains(id + "/base-"));
+  }
+
   @Test
   void severalClustersNeedAChoiceAndTheOldOneRestoresAboveTheNew() {
     days(1);
     String old = site.cluster.id();
     long end = site.cluster.lastIndex();
-    site.cluster = site.cluster.restored(end + 7_000_000_000L);
+    restore("7000000000");
     idle(MINUTE);
+    // The new cluster's copy alone must raise the gap.
+    site.bucket.objects.keySet().removeIf(key -> key.contains(FileName.RESTORES));
     String node = "--data-dir=" + directory.resolve("node");
 
     assertThat(run("restore", "--id=1", node))

@@ -22,6 +22,7 @@ import raftkv.archive.Archive;
 import raftkv.errors.ExitCode;
 import raftkv.proto.kv.v1.ArchiveFault;
 import raftkv.proto.kv.v1.ArchiveRange;
+import raftkv.raft.ClusterId;
 
 /**
  * Checks four rules, each named in its failures.
@@ -146,6 +147,14 @@ final class Oracle {
     Matcher start = Pattern.compile("goes on at index (\\d+)").matcher(lastOutput);
     require(index() == until && start.find(), "copy: restore failed: " + lastOutput);
     return Long.parseLong(start.group(1));
+  }
+
+  /** The id of the cluster that the last restore has created. */
+  ClusterId restoredId() {
+    Matcher id = Pattern.compile("of cluster (\\w{16})(\\w{16}) goes on").matcher(lastOutput);
+    require(id.find(), "copy: restore failed: " + lastOutput);
+    return new ClusterId(
+        Long.parseUnsignedLong(id.group(1), 16), Long.parseUnsignedLong(id.group(2), 16));
   }
 
   private static Object urlOf(ModelCluster cluster) {

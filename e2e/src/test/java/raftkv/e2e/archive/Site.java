@@ -60,7 +60,8 @@ final class Site implements ArchiverClock, AutoCloseable {
             Duration.ofDays(1),
             Duration.ofHours(1),
             mergeFiles,
-            new CopyTarget(ModelBucket.URL, bucket));
+            new CopyTarget(ModelBucket.URL, bucket),
+            false);
   }
 
   void startArchiver() throws IOException {

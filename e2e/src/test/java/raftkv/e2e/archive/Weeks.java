@@ -262,7 +262,7 @@ public final class Weeks {
     Oracle.require(
         abandoned > end && start >= abandoned + 1_000_000_000,
         "copy: indexes repeat: " + List.of(end, abandoned, start));
-    site.cluster = site.cluster.restored(start);
+    site.cluster = site.cluster.restored(start, oracle.restoredId());
     oracle.onNewArchive();
     int before = site.succeeded;
     for (int i = 0; i < 100 && site.succeeded == before; i++) {

@@ -3,6 +3,7 @@ package raftkv.cli.backup;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,16 +12,19 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
 import raftkv.archive.ArchiveException;
 import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Base;
 import raftkv.archive.Block;
+import raftkv.archive.FileName;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.archive.Segment;
 import raftkv.cli.common.BackupReports;
+import raftkv.cli.common.FileError;
 import raftkv.cli.common.Futures;
 import raftkv.client.KvException;
 import raftkv.client.session.CopyFailure;
@@ -60,7 +64,7 @@ public final class Archiver {
 
   /**
    * A restore continues at least 10^9 indexes after its source, which may be older than the
-   * archive's end. A cluster that is this far ahead is taken for a restored one.
+   * archive's end. Only a cluster that is this far ahead can have replaced the archive's.
    */
   private static final long RESTORED_LEAD = 500_000_000;
 
@@ -123,13 +127,15 @@ public final class Archiver {
    * @param baseTimeout for the transfer of one base
    * @param mergeFiles how many small segments make a merged one
    * @param copyTo null without an off-site copy
+   * @param acceptsRestored whether to follow a restored cluster without a record of its restore
    */
   public record Settings(
       int keep,
       Duration baseEvery,
       Duration baseTimeout,
       int mergeFiles,
-      @Nullable CopyTarget copyTo) {}
+      @Nullable CopyTarget copyTo,
+      boolean acceptsRestored) {}
 
   /** The member that the log comes from. */
   record Source(Members cluster, int endpoint, String clusterId) {}
@@ -520,6 +526,21 @@ public final class Archiver {
     }
   }
 
+  /** Whether a restore from this archive, or from its off-site copy, has created the cluster. */
+  private boolean hasRestored(String otherId) throws IOException {
+    Path records = writer.directory().resolve(FileName.RESTORES);
+    if (Files.isDirectory(records)) {
+      try (Stream<Path> files = Files.list(records)) {
+        if (files.anyMatch(
+            file -> FileName.isRestoreOf(String.valueOf(file.getFileName()), otherId))) {
+          return true;
+        }
+      }
+    }
+    CopyTarget target = settings.copyTo();
+    return target != null && target.hasRestored(otherId);
+  }
+
   private static WrongCluster otherHistory(long index) {
     return new WrongCluster(
         ("the cluster's history differs from the archive's at index " + index)
@@ -600,12 +621,35 @@ public final class Archiver {
         FollowLogResponse now = newest.next(Duration.ofNanos(silenceNanos));
         if (now != null && !now.getHeader().getClusterId().equals(clusterId)) {
           if (now.getIndex() - tail.received().index() >= RESTORED_LEAD) {
-            throw new Restored("it belongs to a restored cluster");
+            return refuseLaterCluster(now.getHeader().getClusterId());
           }
           requireCluster(clusterId, now.getHeader());
         }
         return silent();
       }
+    }
+
+    /**
+     * Any migrated or restored cluster has high indexes. Returns only if the records are
+     * unreadable.
+     */
+    private Failure refuseLaterCluster(String otherId) throws InterruptedException {
+      try {
+        if (settings.acceptsRestored() || hasRestored(otherId)) {
+          throw new Restored("it belongs to a restored cluster");
+        }
+      } catch (IOException failed) {
+        clock.sleep(DISK_PAUSE);
+        return new Failure(
+            address,
+            ("it belongs to cluster " + otherId + ", and the records of restores cannot be read: ")
+                + FileError.describe(failed),
+            null);
+      }
+      throw new WrongCluster(
+          ("it belongs to cluster " + otherId + ", and the archive to " + clusterId)
+              + ". Check --endpoints. If that cluster has replaced the archive's, but was restored"
+              + " from another source, start once with --accept-restored");
     }
 
     /**

@@ -91,6 +91,13 @@ public final class BackupCommand implements Subcommand {
               + " applies to it too.")
   private @Nullable String copyTo;
 
+  @Option(
+      names = "--accept-restored",
+      description =
+          "With --follow: also follow a cluster that was restored from another source than this"
+              + " archive or its copy, and move the archive aside.")
+  private boolean acceptRestored;
+
   @Parameters(paramLabel = "FILE", description = "The file to write.")
   private Path path = Path.of("");
 
@@ -110,8 +117,9 @@ public final class BackupCommand implements Subcommand {
     if (follow) {
       return follow(shared, kept == null ? DEFAULT_BASES : kept);
     }
-    if (baseEvery != null) {
-      throw new UsageError("--base-every needs --follow");
+    if (baseEvery != null || acceptRestored) {
+      throw new UsageError(
+          (acceptRestored ? "--accept-restored" : "--base-every") + " needs --follow");
     }
     try {
       return backUpOnce(shared, kept);
@@ -175,7 +183,8 @@ public final class BackupCommand implements Subcommand {
             Objects.requireNonNullElse(baseEvery, DEFAULT_BASE_EVERY),
             shared.timeoutOr(DEFAULT_TIMEOUT),
             ArchiveWriter.MERGE_FILES,
-            copyTarget());
+            copyTarget(),
+            acceptRestored);
     ClusterCalls configured = shared.client().cluster();
     Supplier<Members> clusters =
         () -> new Members.Remote(shared.discovers() ? shared.cluster() : configured);

@@ -22,8 +22,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.archive.Archive;
 import raftkv.archive.ArchiveWriter;
+import raftkv.archive.FileName;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.cli.CallFixture;
@@ -168,16 +171,33 @@ class ArchiverTest {
     assertThat(ranges()).isEqualTo("10-20");
   }
 
-  @Test
-  void movesTheArchiveAsideForARestoredCluster() throws Exception {
+  private void recordRestoreOf(String cluster) throws IOException {
+    String name = FileName.restoreRecord(1_000_000_015, 2_000_000_014, cluster, "0".repeat(16));
+    Files.createFile(Files.createDirectories(directory.resolve(FileName.RESTORES)).resolve(name));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void movesTheArchiveAsideOnlyForARecordedOrAcceptedRestore(boolean isRecorded) throws Exception {
     ScriptedMember member = archivedFrom10To20();
     Path aside = directory.resolve(member.cluster);
     member.cluster = "b2".repeat(16);
     member.compactedIndex = 1_000_000_015;
     member.index = member.compactedIndex;
 
+    recordRestoreOf("c3".repeat(16));
+    Call unrelated = follow();
+    assertThat(unrelated.code()).isEqualTo(5);
+    assertThat(unrelated.err()).contains("Check --endpoints", "--accept-restored");
+    assertThat(ranges()).isEqualTo("10-20");
+
+    if (isRecorded) {
+      recordRestoreOf(member.cluster);
+    }
     String log =
-        followUntil(() -> Files.exists(directory.resolve("base-0000000001000000015.snap")));
+        followUntil(
+            () -> Files.exists(directory.resolve("base-0000000001000000015.snap")),
+            isRecorded ? new String[0] : new String[] {"--accept-restored"});
 
     assertThat(log).contains("the cluster was restored");
     assertThat(archive().clusterIds()).containsExactly(member.cluster);
@@ -315,7 +335,7 @@ class ArchiverTest {
       ArchiveUpkeep upkeep =
           new ArchiveUpkeep(
               writer,
-              new Archiver.Settings(7, Duration.ofDays(1), Duration.ofMinutes(1), 300, null),
+              new Archiver.Settings(7, Duration.ofDays(1), Duration.ofMinutes(1), 300, null, false),
               new ArchiverLog(System.err, ArchiverClock.SYSTEM),
               ArchiverClock.SYSTEM,
               () -> 20,
