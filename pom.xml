@@ -89,7 +89,7 @@
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- By their tag; profile "long" turns the two around. -->
     <test.groups/>
-    <test.excluded.groups>long</test.excluded.groups>
+    <test.excluded.groups>long,release</test.excluded.groups>
   </properties>
 
   <dependencyManagement>
