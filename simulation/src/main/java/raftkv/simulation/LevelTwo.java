@@ -207,7 +207,9 @@ final class LevelTwo {
   }
 
   private static SetLimits limitOperations(long operations) {
-    return new SetLimits(OnlineLimits.of(Map.of(Limit.TXN_OPERATIONS, operations)));
+    Map<Limit, Long> limits = new TreeMap<>();
+    limits.put(Limit.TXN_OPERATIONS, operations);
+    return new SetLimits(OnlineLimits.of(limits));
   }
 
   /** Puts or deletes each of that many keys, and then counts them. */
