@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -87,12 +88,13 @@ final class DelCommand implements Subcommand {
       throw new UsageError("--if-index, --client-id and --seq require a single key");
     }
     ResultPrinter printer = new ResultPrinter(shared);
+    OptionalLong condition = ifIndex == null ? OptionalLong.empty() : OptionalLong.of(ifIndex);
     BulkRequests deletes = new BulkRequests(BulkRequests.LARGE_RESPONSES);
     for (String key : keys) {
       deletes.send(
           () -> {
             CompletableFuture<DeleteResult> delete =
-                shared.client().async().deleteOmittingEntry(key, ifIndex, options);
+                shared.client().async().deleteOmittingEntry(key, condition, options);
             return () -> end(shared, printer, key, delete);
           });
     }

@@ -2,6 +2,7 @@ package raftkv.client;
 
 import java.time.Duration;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
@@ -56,10 +57,10 @@ public final class AsyncKv {
    * Deletes a key without fetching its value, so that the cluster need not read it or store it for
    * a retry. Below format level 5, the result still has the entry.
    *
-   * @param modIndex the condition, as in {@link #deleteIf}; null for none
+   * @param modIndex the condition, as in {@link #deleteIf}; empty for none
    */
   public CompletableFuture<DeleteResult> deleteOmittingEntry(
-      String key, @Nullable Long modIndex, WriteOptions options) {
+      String key, OptionalLong modIndex, WriteOptions options) {
     return engine.submit(Writes.deleteOmittingEntry(key, modIndex, options), style);
   }
 

@@ -1,8 +1,8 @@
 package raftkv.client;
 
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestKind;
 import raftkv.proto.kv.v1.CompareAndSetRequest;
 import raftkv.proto.kv.v1.CompareAndSetResponse;
@@ -65,9 +65,10 @@ final class Writes {
   }
 
   static Operation<DeleteRequest, DeleteResponse, DeleteResult> deleteOmittingEntry(
-      String key, @Nullable Long modIndex, WriteOptions options) {
+      String key, OptionalLong modIndex, WriteOptions options) {
     DeleteRequest.Builder plain = DeleteRequest.newBuilder().setOmitEntry(true);
-    return delete(key, modIndex == null ? plain : plain.setExpectedModIndex(modIndex), options);
+    modIndex.ifPresent(plain::setExpectedModIndex);
+    return delete(key, plain, options);
   }
 
   private static Operation<DeleteRequest, DeleteResponse, DeleteResult> delete(

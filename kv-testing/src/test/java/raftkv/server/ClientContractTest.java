@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -259,6 +260,7 @@ class ClientContractTest {
         return switch (type.getSimpleName()) {
           case "int" -> 0;
           case "long" -> receiver instanceof KvCache || receiver instanceof KvClient ? index : 0L;
+          case "OptionalLong" -> OptionalLong.empty();
           case "String" -> name;
           case "String[]" -> new String[] {cluster.endpoint(1)};
           case "Duration" -> LONG;

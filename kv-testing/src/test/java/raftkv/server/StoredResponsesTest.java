@@ -13,6 +13,7 @@ import io.grpc.protobuf.StatusProto;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
@@ -63,8 +64,12 @@ class StoredResponsesTest {
     WriteOptions once = WriteOptions.DEFAULT.withId(new RequestId("omitting", 1), null);
 
     DeleteResult kept =
-        client.async().deleteOmittingEntry("omitted", index + 1, WriteOptions.DEFAULT).join();
-    DeleteResult deleted = client.async().deleteOmittingEntry("omitted", null, once).join();
+        client
+            .async()
+            .deleteOmittingEntry("omitted", OptionalLong.of(index + 1), WriteOptions.DEFAULT)
+            .join();
+    DeleteResult deleted =
+        client.async().deleteOmittingEntry("omitted", OptionalLong.empty(), once).join();
 
     assertThat(kept.entry()).isNotNull();
     assertThat(deleted.found() && deleted.succeeded()).isTrue();
