@@ -26,6 +26,8 @@ if [ $# != 1 ] || [ ! -r "$tree/bench/target/bench.jar" ]; then
 fi
 . "$home/bench/lib.sh"
 begin clients
+# Each load is a new JVM, in which the optimizing compiler would take more CPU time than the client.
+export BENCH_JAVA_OPTS=${BENCH_JAVA_OPTS:--XX:TieredStopAtLevel=1}
 
 # Each takes the options of a load.
 this() { put_load this --target raftkv-client --in-flight 64 "$@"; }
