@@ -7,6 +7,7 @@ import static raftkv.node.VirtualTime.MILLI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,6 +43,7 @@ import raftkv.state.watch.Batch;
 import raftkv.state.watch.Selection;
 
 /** Pins the round trips and serial fsyncs of each kind of request, and the windows (ADR 111). */
+@Tag("long")
 class RoundTripTest {
   private static final long ONE_WAY_NANOS = 10 * MILLI;
 

@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +15,7 @@ import raftkv.ports.Written;
 import raftkv.raft.NodeId;
 
 /** Clusters whose round trips or fsyncs take longer than an election timeout (ADR 112). */
+@Tag("long")
 class SlowClusterTest {
   private static FixedCluster formed(long seed, long roundTripMillis, long fsyncMillis) {
     FixedCluster cluster = new FixedCluster(3, seed);

@@ -13,6 +13,7 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ import raftkv.storage.DataDirectory;
 import raftkv.storage.FileDisk;
 
 /** {@code restore --config}: the node's own directory, its old data, and repeated commands. */
+@Tag("long")
 final class ReplacementTest extends ArchiveFixture {
   private static final List<String> OLD_FILES = List.of("identity", "notes", "segment-1.wal");
 
