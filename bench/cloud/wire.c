@@ -8,6 +8,7 @@
 //   uplink HOST MBIT_PER_SECOND QUEUE_MS    0 Mbit/s means no limit
 #define _GNU_SOURCE
 #include <err.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/if_tun.h>
 #include <net/if.h>
@@ -81,7 +82,8 @@ static void receive(int from) {
 static double deliver(struct path *path, int to, double time) {
   while (path->first && path->first->due <= time) {
     struct packet *packet = path->first;
-    if (write(files[to].fd, packet->data, packet->size) < 0) warn("host %d", to);
+    // EBADFD means that the host has been removed.
+    if (write(files[to].fd, packet->data, packet->size) < 0 && errno != EBADFD) warn("host %d", to);
     path->first = packet->next;
     free(packet);
   }
