@@ -129,8 +129,8 @@ def slow(session: Session) -> None:
         settle(cluster)
         for _ in range(session.rounds):
             cluster.set_speed(Speed(500, 40, 340))
+            undisturbed(session, cluster, "340 ms per I/O", partial(cluster.follower().load, "put", 3, rate=20))
             leader, node = cluster.leader(), cluster.follower()
-            undisturbed(session, cluster, "340 ms per I/O", partial(node.load, "put", 3, rate=20))
             gone, killed = leader_id(node), time.monotonic()
             leader.stop()
             elected = seconds_until(lambda node=node, gone=gone: leader_id(node) not in (None, gone), 60)
@@ -208,7 +208,14 @@ def upgrade(session: Session) -> None:
 
         steps: list[Callable[[], object]] = [partial(replace, node) for node in order]
         steps.append(
-            partial(leader.host.run, new.path / "bin/kv-cli", "--endpoints=localhost:2379", "upgrade", "finish")
+            partial(
+                leader.host.run,
+                new.path / "bin/kv-cli",
+                "--endpoints=localhost:2379",
+                "--discover",
+                "upgrade",
+                "finish",
+            )
         )
         for step, client in zip(steps, [leader, order[0], order[0], order[1]], strict=True):
             with lease_held(session, cluster, "rolling upgrade", lambda client=client: client):
