@@ -1,25 +1,25 @@
 package raftkv.node.turn;
 
-import java.util.ArrayDeque;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.raft.NodeView;
 
 /**
- * Detects a disk that hangs, by the age of the oldest unfinished write. Heartbeats continue while
- * the disk hangs, so the followers do not notice it (safety rule 7.4). If a peer has more entries
- * on its disk than this leader, this node hands leadership over and does not campaign until its
- * disk answers. Otherwise it only logs a warning. Pauses of the process and shortages do not count
- * as a hanging disk. Owned by the loop.
+ * Detects a disk that hangs: it has work, and finishes none. A slow disk keeps finishing writes, so
+ * their time in its queue does not count. Heartbeats continue while the disk hangs, so the
+ * followers do not notice it (safety rule 7.4). If a peer has more entries on its disk than this
+ * leader, this node hands leadership over and does not campaign until its disk answers. Otherwise
+ * it only logs a warning. Pauses of the process and shortages do not count as a hanging disk. Owned
+ * by the loop.
  */
 public final class DiskWatch {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
 
-  private record Unfinished(long ticket, long sinceAwakeNanos) {}
-
   private final NodeContext context;
   private final Patience patience;
-  private final ArrayDeque<Unfinished> unfinished = new ArrayDeque<>();
+  private long newestTicket;
+  private boolean isBusy;
+  private long busySinceAwakeNanos;
   private boolean reported;
 
   public DiskWatch(NodeContext context, Patience patience) {
@@ -28,25 +28,26 @@ public final class DiskWatch {
   }
 
   public void written(long ticket) {
-    unfinished.add(new Unfinished(ticket, context.awakeNanos()));
-  }
-
-  public void persisted(long ticket) {
-    while (!unfinished.isEmpty() && unfinished.getFirst().ticket() <= ticket) {
-      unfinished.removeFirst();
+    newestTicket = ticket;
+    if (!isBusy) {
+      isBusy = true;
+      busySinceAwakeNanos = context.awakeNanos();
     }
   }
 
-  /** Whether the oldest unfinished write is too old. */
+  public void persisted(long ticket) {
+    isBusy = ticket < newestTicket;
+    busySinceAwakeNanos = context.awakeNanos();
+  }
+
+  /** Whether the disk has taken too long for its current write. */
   public boolean isLate() {
     return !context.isShort()
         && ageNanos() > Math.max(context.config.diskHangNanos(), patience.nanos());
   }
 
   private long ageNanos() {
-    return unfinished.isEmpty()
-        ? 0
-        : context.awakeNanos() - unfinished.getFirst().sinceAwakeNanos();
+    return isBusy ? context.awakeNanos() - busySinceAwakeNanos : 0;
   }
 
   /** Reacts when the disk hangs or answers again. Called once a turn. */

@@ -25,7 +25,7 @@ import raftkv.raft.RaftConfig;
  * @param maxAnswerBytes the total size of large answers to writes that a leader has proposed and
  *     that are not decided
  * @param rerouteNanos the time after which a write that found no leader is routed again
- * @param diskHangNanos the age of an unfinished write from which the disk counts as hanging
+ * @param diskHangNanos for how long a disk must finish none of its writes to count as hanging
  * @param digestNanos the interval at which a replica sends its state hash, in addition to fixed
  *     indexes
  * @param upgradeDelayNanos for how long all members' programs know a new level of the state before

@@ -95,6 +95,24 @@ class DiskWatchTest {
     assertThat(leader.status().condition().text()).isEmpty();
   }
 
+  /** A write every 10 ms, and fsyncs of 680 ms. Each covers the writes before its beginning. */
+  @Test
+  void timeInTheQueueOfASlowDiskIsNoHang() {
+    NodeContext context = Contexts.blank();
+    Inbox inbox = new Inbox(new VirtualTime().new Loop(), context.config);
+    DiskWatch watch = new DiskWatch(context, new Patience(context, inbox));
+    long lastFsync = 680;
+    for (long ticket = 1; ticket <= lastFsync + 101; ticket++) {
+      context.tick(ticket * 10 * VirtualTime.MILLI);
+      watch.written(ticket);
+      if (ticket % 68 == 0 && ticket <= lastFsync) {
+        watch.persisted(ticket - 67);
+      }
+
+      assertThat(watch.isLate()).as("at write %d", ticket).isEqualTo(ticket > lastFsync + 100);
+    }
+  }
+
   /** The leader and the faster follower are a majority. */
   @Test
   void slowDiskOfOneFollowerDelaysNoWrite() {
