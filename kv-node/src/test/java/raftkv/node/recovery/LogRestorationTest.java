@@ -62,6 +62,8 @@ final class LogRestorationTest {
   private final Map<NodeId, Function<LogQuestion, LogPage>> pages = new LinkedHashMap<>();
   private final List<LogQuestion> asked = new ArrayList<>();
   private final SnapshotStore stored = KvNode.emptySnapshotStore(new MemoryDisk(), time.new Loop());
+  private RaftConfig raft =
+      RaftConfig.of(ONE, List.of(ONE, TWO, THREE), new EntryCodec(), Bytes.EMPTY);
   private LogRestoration restoration = restoration(found(false));
 
   @Test
@@ -171,6 +173,20 @@ final class LogRestorationTest {
     time.pass(100 * MILLI);
     assertThat(outcomes).as("3 has not answered, and no majority follows 2").isEmpty();
     leads(TWO, 10 * MILLI);
+    time.pass(100 * MILLI);
+
+    assertThat(outcomes).hasSize(1).allMatch(LogRestoration.Result.Anew.class::isInstance);
+  }
+
+  /** With such heartbeats, a leader's contact with its majority is never fresher. */
+  @Test
+  void aLeaderWithRareHeartbeatsAlsoHasAQuorum() {
+    raft = raft.withTimes(4_000 * MILLI, 8_000 * MILLI, 2_000 * MILLI);
+    restoration = restoration(found(false));
+    answers(TWO, question -> new LogPage.NoAnchor());
+    run();
+
+    leads(TWO, 2_000 * MILLI);
     time.pass(100 * MILLI);
 
     assertThat(outcomes).hasSize(1).allMatch(LogRestoration.Result.Anew.class::isInstance);
@@ -335,7 +351,6 @@ final class LogRestorationTest {
   }
 
   private LogRestoration restoration(LogFragments found) {
-    RaftConfig raft = RaftConfig.of(ONE, List.of(ONE, TWO, THREE), new EntryCodec(), Bytes.EMPTY);
     return new LogRestoration(
         NodeConfig.of(raft), time.new Loop(), network.connect(ONE), found, stored, outcomes::add);
   }
