@@ -5,6 +5,7 @@ import http.client
 import itertools
 import json
 import os
+import re
 import signal
 import ssl
 import subprocess
@@ -130,20 +131,30 @@ class Node:
             self.process.send_signal(how)
             self.process.wait()
 
-    def post(self, path: str, body: object, timeout: float = 5) -> dict[str, Any]:
-        """Calls etcd's JSON API. Returns an empty object if the call fails."""
+    def _request(self, method: str, path: str, body: str | None, timeout: float) -> str:
+        """Returns an empty string if the request fails."""
 
-        def call() -> dict[str, Any]:
+        def call() -> str:
             self.host.adopt_thread()
             failures = contextlib.suppress(OSError, http.client.HTTPException)
             with failures, contextlib.closing(self.cluster.local_connection(timeout)) as connection:
-                connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
+                connection.request(method, path, body, {"Content-Type": "application/json"})
                 response = connection.getresponse()
                 if response.status == 200:
-                    return json.loads(response.read())
-            return {}
+                    return response.read().decode()
+            return ""
 
         return together(call)[0]
+
+    def post(self, path: str, body: object, timeout: float = 5) -> dict[str, Any]:
+        """Calls etcd's JSON API. Returns an empty object if the call fails."""
+        return json.loads(self._request("POST", path, json.dumps(body), timeout) or "{}")
+
+    def election_timeout_ms(self) -> float:
+        """The current maximum of raft-kv, which adapts to the load."""
+        metrics = self._request("GET", "/metrics", None, 5)
+        [seconds] = re.findall(r"^raftkv_election_timeout_seconds (.*)$", metrics, re.MULTILINE)
+        return float(seconds) * 1000
 
     def status(self) -> dict[str, Any]:
         return self.post("/v3/maintenance/status", {})
@@ -242,6 +253,9 @@ class Cluster:
 
     def term(self) -> int:
         return max(int(node.status().get("raftTerm", 0)) for node in self.nodes if node.is_running())
+
+    def election_timeout_ms(self) -> float:
+        return 2000 if self.system.is_etcd else max(node.election_timeout_ms() for node in self.founders)
 
     def leader(self) -> Node:
         deadline = time.monotonic() + 60

@@ -163,7 +163,7 @@ class Host:
         self.disk.ask("set", *speed)
 
     def drop_page_cache(self) -> None:
-        """Like a reboot. No process may have the files open."""
+        """Like a reboot, except for files that a running process has mapped."""
         run("sync", "-f", self.volume)
         for path in self.volume.rglob("*"):
             if path.is_file():

@@ -306,12 +306,13 @@ static int ascending(const void *first, const void *second) {
   return (a > b) - (a < b);
 }
 
-static void report(double begin, bool broke) {
-  double end = now();
+// The wait for lost calls after the load has stopped is no gap.
+static void report(double begin, double stop, bool broke) {
+  double end = now(), gap = fmax(longest_gap, fmin(end, stop) - last_success);
   qsort(latencies, succeeded, sizeof *latencies, ascending);
   printf("{\"ok\":%ld,\"failed\":%ld,\"seconds\":%.3f,\"p50_ms\":%.2f,\"p99_ms\":%.2f,\"gap_ms\":%.0f,\"mb\":%.1f}\n",
          succeeded, (operation == WATCH ? failed : started - succeeded) + broke, end - begin, latencies[succeeded / 2],
-         latencies[succeeded * 99 / 100], 1e3 * fmax(longest_gap, end - last_success), received_bytes / 1e6);
+         latencies[succeeded * 99 / 100], 1e3 * gap, received_bytes / 1e6);
 }
 
 int main(int argc, char **argv) {
@@ -328,6 +329,6 @@ int main(int argc, char **argv) {
   srand48(getpid());
   for (size_t i = 0; i < sizeof noise; i += 4) write_word(noise + i, mrand48());
   bool connected = connect_to(argv[1], argv[10]);
-  double begin = last_success = now();
-  report(begin, !connected || !run(atol(argv[6]), atof(argv[7]), begin + atof(argv[8]), fmin(atol(argv[9]), MAX_CALLS)));
+  double begin = last_success = now(), stop = begin + atof(argv[8]);
+  report(begin, stop, !connected || !run(atol(argv[6]), atof(argv[7]), stop, fmin(atol(argv[9]), MAX_CALLS)));
 }

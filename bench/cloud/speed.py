@@ -76,6 +76,8 @@ def fill(cluster: Cluster, keys: int) -> None:
     succeeded(leader.load("fill", 1800, size=PAGE_BYTES, keys=keys, in_flight=128))
     if not cluster.system.is_etcd:
         succeeded(leader.load("put", size=65536, keys=1, count=5500, in_flight=32))
+        # A backup would contain those versions.
+        leader.post("/v3/kv/compaction", {"revision": leader.status()["header"]["revision"]})
 
 
 def reboot(node: Node, speed: Speed) -> None:
@@ -92,8 +94,8 @@ def record_cold_read(session: Session, node: Node, name: str, operation: str, ke
     reboot(node, speed)
     result = succeeded(node.load(operation, size=PAGE_BYTES, keys=keys))
     megabytes = keys * PAGE_BYTES / 1e6
-    if result.mb < megabytes:
-        raise RuntimeError(f"{name} is incomplete: {result}")
+    if result.mb < megabytes or (result.mb > megabytes * 1.1 and not node.system.is_etcd):
+        raise RuntimeError(f"{name} should have {megabytes} MB: {result}")
     session.record(node.cluster, f"{name}, s", result.seconds)
     session.record(node.cluster, f"{name}, times the floor", result.seconds / (megabytes / speed.mb_per_second))
 
@@ -110,9 +112,11 @@ def cold(session: Session) -> None:
                 for name, operation in ("list", "list"), ("list in pages", "page"), ("backup", "snapshot"):
                     record_cold_read(session, node, f"gp3: cold {name}", operation, keys, GP3)
             record_cold_read(session, node, "small volume: cold list", "list", keys, SMALL)
-            reboot(node, GP3)
-            gets = succeeded(node.load("get", 2, size=PAGE_BYTES, in_flight=64))
-            session.record(cluster, "gp3: cold gets/s, 64 in flight", gets.per_second)
+            cluster.set_speed(GP3)
+            gets = partial(node.load, "get", size=PAGE_BYTES, in_flight=64)
+            gets(8)  # warms the JVM up
+            node.host.drop_page_cache()
+            session.record(cluster, "gp3: cold gets/s, 64 in flight", succeeded(gets(2)).per_second)
 
 
 def large_backup(session: Session) -> None:

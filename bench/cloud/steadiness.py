@@ -13,9 +13,20 @@ from hardware import GP3, Speed
 from session import Session
 
 
+def is_calm(cluster: Cluster) -> bool:
+    return cluster.system.is_etcd or cluster.election_timeout_ms() <= 300
+
+
 def settle(cluster: Cluster) -> None:
     """A new process is often late, and raft-kv then lengthens its timeouts, which would hide elections."""
-    together(partial(cluster.follower().load, "put", 35, rate=100), partial(cluster.leader().load, "get", 35, rate=20))
+
+    def load_is_calm() -> bool:
+        puts, gets = partial(cluster.follower().load, "put", rate=100), partial(cluster.leader().load, "get", rate=20)
+        together(partial(puts, 5), partial(gets, 5))
+        return is_calm(cluster)
+
+    if seconds_until(load_is_calm, 180) > 200:
+        raise RuntimeError(f"{cluster.name} keeps longer election timeouts; is the machine busy?")
 
 
 def undisturbed(session: Session, cluster: Cluster, name: str, *loads: Callable[[], Result]) -> list[Result]:
@@ -23,6 +34,7 @@ def undisturbed(session: Session, cluster: Cluster, name: str, *loads: Callable[
     term = cluster.term()
     results = together(*loads)
     session.record(cluster, f"{name}: new terms", cluster.term() - term, at_most=0)
+    session.record(cluster, f"{name}: election timeout at the end, ms", cluster.election_timeout_ms())
     session.record(cluster, f"{name}: failed requests", sum(result.failed for result in results), at_most=0)
     return results
 
@@ -174,6 +186,7 @@ def failover(session: Session) -> None:
     with session.clusters() as clusters:
         each(clusters, settle)
         for cluster in session.in_turns(clusters):
+            seconds_until(partial(is_calm, cluster), 60)
             leader = cluster.leader()
             puts = puts_during(cluster.follower(), 4, partial(cluster.set_distance, leader, ZONES_MS, 100))
             session.record(cluster, "machine lost: longest pause, ms", puts.gap_ms)
