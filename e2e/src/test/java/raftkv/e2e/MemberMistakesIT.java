@@ -31,6 +31,7 @@ import raftkv.proto.kv.v1.StatusResponse;
  * only members, and accept a write through each of them.
  */
 @Tag("long")
+@Tag("release")
 class MemberMistakesIT {
   private static final int CONDITION_NOT_MET = 1;
   private static final int UNAVAILABLE = 3;

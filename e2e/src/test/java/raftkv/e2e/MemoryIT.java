@@ -31,6 +31,7 @@ import raftkv.proto.etcd.PutRequest;
 
 /** The heap of a node is too small for the data that clients write. */
 @Tag("long")
+@Tag("release")
 class MemoryIT {
   private static final int WRITES = 800;
   private static final String VALUE = "value";

@@ -40,6 +40,7 @@ import raftkv.testing.KvCluster;
  */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("long")
+@Tag("release")
 class GeneratedRequestsTest {
   private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final List<ServiceDescriptor> SERVICES =

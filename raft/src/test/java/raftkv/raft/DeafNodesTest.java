@@ -24,6 +24,7 @@ class DeafNodesTest {
   }
 
   @Tag("long")
+  @Tag("release")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aMajorityThatHearsEachOtherServesInHundredsOfRuns(boolean onlyTheLeaderIsDeaf) {

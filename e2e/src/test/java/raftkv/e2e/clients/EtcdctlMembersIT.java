@@ -20,6 +20,7 @@ import raftkv.e2e.cluster.NodeProcess;
  * {@link EtcdctlClusterIT} compares the refusals with those of etcd.
  */
 @Tag("long")
+@Tag("release")
 class EtcdctlMembersIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

@@ -30,6 +30,7 @@ import raftkv.proto.etcd.WatchCreateRequest;
  * proxy. {@code -Drandom.seed} and {@code -Drandom.runs} apply as in {@link ProductComparisonIT}.
  */
 @Tag("long")
+@Tag("release")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class WatchComparisonIT {
   private static final long SEED = Long.getLong("random.seed", 1);
