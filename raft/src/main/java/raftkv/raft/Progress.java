@@ -36,7 +36,10 @@ final class Progress {
 
   private static final int WIDE_WINDOW_LEVEL = 5;
 
-  /** A longer round trip is a queue. It has to drain, or no renewal is confirmed (ADR 113). */
+  /**
+   * A longer round trip is a queue. It has to drain, or no renewal is confirmed (ADR 113). Two
+   * appends stay in flight: with one, the peer would lose its share of the link and fall behind.
+   */
   private static final long CONGESTED_NANOS = 600_000_000L;
 
   final NodeId peer;
@@ -256,7 +259,7 @@ final class Progress {
     return window.size() < flow.windowMessages()
         && (isWide || window.size() < NARROW_WINDOW_MESSAGES)
         && windowBytes < flow.windowBytes()
-        && (!isCongested || windowBytes < flow.maxAppendBytes());
+        && (!isCongested || window.size() < 2 || windowBytes < flow.maxAppendBytes());
   }
 
   /**

@@ -119,15 +119,18 @@ class ProgressTest {
   }
 
   @Test
-  void aQueueOnTheLinkNarrowsTheWindowToOneAppend() {
+  void aQueueOnTheLinkNarrowsTheWindowToTwoAppends() {
+    RaftConfig wide = TestConfigs.copy(CONFIG, 100, 2_048, 100);
     replicating();
     progress.silentSince(700_000_000);
-    assertThat(progress.mayReplicate(CONFIG)).isTrue();
-    progress.sent(2, 1, 100);
-    assertThat(progress.mayReplicate(CONFIG)).isFalse();
+    for (int sent = 0; sent < 2; sent++) {
+      assertThat(progress.mayReplicate(wide)).isTrue();
+      progress.sent(2, 1, 100);
+    }
+    assertThat(progress.mayReplicate(wide)).isFalse();
 
     progress.heard(IDENTITY, Abilities.ALL, 2, 300_000_000);
-    assertThat(progress.mayReplicate(CONFIG)).isTrue();
+    assertThat(progress.mayReplicate(wide)).isTrue();
   }
 
   @Test
