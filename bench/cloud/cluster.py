@@ -156,6 +156,9 @@ class Node:
         [seconds] = re.findall(r"^raftkv_election_timeout_seconds (.*)$", metrics, re.MULTILINE)
         return float(seconds) * 1000
 
+    def run_cli(self, *words: str) -> None:
+        self.host.run(self.system.path / "bin/kv-cli", "--endpoints=localhost:2379", *words)
+
     def status(self) -> dict[str, Any]:
         return self.post("/v3/maintenance/status", {})
 
@@ -250,6 +253,13 @@ class Cluster:
             self.set_path(one, other, round_trip_ms, loss_percent)
         for node in self.nodes:
             self.wire.ask("uplink", node.id, mbit, 50)
+
+    def drop_history(self) -> None:
+        """Otherwise backups and snapshots would contain the overwritten values."""
+        leader = self.leader()
+        leader.post("/v3/kv/compaction", {"revision": leader.status()["header"]["revision"]})
+        if not self.system.is_etcd:
+            leader.run_cli("snapshot")
 
     def term(self) -> int:
         return max(int(node.status().get("raftTerm", 0)) for node in self.nodes if node.is_running())

@@ -162,6 +162,10 @@ class Host:
     def set_speed(self, speed: Speed) -> None:
         self.disk.ask("set", *speed)
 
+    def fill_page_cache(self) -> None:
+        """Some virtual machines evict idle pages, and a write to such a page then needs a read."""
+        run("find", self.volume, "-ignore_readdir_race", "-type", "f", "-exec", "cksum", "{}", "+")
+
     def drop_page_cache(self) -> None:
         """Like a reboot, except for files that a running process has mapped."""
         run("sync", "-f", self.volume)

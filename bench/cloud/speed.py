@@ -76,8 +76,7 @@ def fill(cluster: Cluster, keys: int) -> None:
     succeeded(leader.load("fill", 1800, size=PAGE_BYTES, keys=keys, in_flight=128))
     if not cluster.system.is_etcd:
         succeeded(leader.load("put", size=65536, keys=1, count=5500, in_flight=32))
-        # A backup would contain those versions.
-        leader.post("/v3/kv/compaction", {"revision": leader.status()["header"]["revision"]})
+        cluster.drop_history()
 
 
 def reboot(node: Node, speed: Speed) -> None:

@@ -83,6 +83,7 @@ def thin(session: Session) -> None:
         results = undisturbed(session, cluster, "full 100 Mbit/s", large, small)
         session.record(cluster, "full 100 Mbit/s: MB/s", results[0].per_second)
         session.record(cluster, "full 100 Mbit/s: small puts, p50 ms", results[1].p50_ms)
+        cluster.drop_history()
         session.record(cluster, "100 Mbit/s: a node joins, s", join(cluster), at_most=120)
 
     with session.clusters(spare=1) as clusters:
@@ -140,6 +141,7 @@ def slow(session: Session) -> None:
     def run(cluster: Cluster) -> None:
         settle(cluster)
         for _ in range(session.rounds):
+            each(cluster.nodes, lambda node: node.host.fill_page_cache())
             cluster.set_speed(Speed(500, 40, 340))
             undisturbed(session, cluster, "340 ms per I/O", partial(cluster.follower().load, "put", 3, rate=20))
             leader, node = cluster.leader(), cluster.follower()
@@ -220,16 +222,7 @@ def upgrade(session: Session) -> None:
             node.await_serving()
 
         steps: list[Callable[[], object]] = [partial(replace, node) for node in order]
-        steps.append(
-            partial(
-                leader.host.run,
-                new.path / "bin/kv-cli",
-                "--endpoints=localhost:2379",
-                "--discover",
-                "upgrade",
-                "finish",
-            )
-        )
+        steps.append(partial(leader.run_cli, "--discover", "upgrade", "finish"))
         for step, client in zip(steps, [leader, order[0], order[0], order[1]], strict=True):
             with lease_held(session, cluster, "rolling upgrade", lambda client=client: client):
                 puts = puts_during(client, 15, step)
