@@ -20,6 +20,10 @@ public final class DiskWatch {
   private long newestTicket;
   private boolean isBusy;
   private long busySinceAwakeNanos;
+
+  /** Whether a hung disk has finished its last write late too, and has more to do. */
+  private boolean staysLate;
+
   private boolean reported;
 
   public DiskWatch(NodeContext context, Patience patience) {
@@ -36,14 +40,18 @@ public final class DiskWatch {
   }
 
   public void persisted(long ticket) {
+    staysLate = ticket < newestTicket && context.isDiskHung() && isOverdue();
     isBusy = ticket < newestTicket;
     busySinceAwakeNanos = context.awakeNanos();
   }
 
-  /** Whether the disk has taken too long for its current write. */
+  /** Whether the disk has taken too long for its current write, or has not recovered yet. */
   public boolean isLate() {
-    return !context.isShort()
-        && ageNanos() > Math.max(context.config.diskHangNanos(), patience.nanos());
+    return !context.isShort() && (staysLate || isOverdue());
+  }
+
+  private boolean isOverdue() {
+    return ageNanos() > Math.max(context.config.diskHangNanos(), patience.nanos());
   }
 
   private long ageNanos() {

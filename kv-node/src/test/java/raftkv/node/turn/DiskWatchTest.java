@@ -113,6 +113,27 @@ class DiskWatchTest {
     }
   }
 
+  /** Otherwise the node would seem well, and could be elected, for a second after each fsync. */
+  @Test
+  void diskHangsUntilAnFsyncEndsInTime() {
+    NodeContext context = Contexts.blank();
+    Inbox inbox = new Inbox(new VirtualTime().new Loop(), context.config);
+    DiskWatch watch = new DiskWatch(context, new Patience(context, inbox));
+    List<Long> fsyncEnds = List.of(30L, 60L, 62L);
+    for (long ticket = 1; ticket <= 65; ticket++) {
+      context.tick(ticket * 100 * VirtualTime.MILLI);
+      watch.written(ticket);
+      if (fsyncEnds.contains(ticket)) {
+        watch.persisted(ticket - 1);
+      }
+      watch.check();
+
+      assertThat(context.isDiskHung())
+          .as("at write %d", ticket)
+          .isEqualTo(ticket > 11 && ticket < 62);
+    }
+  }
+
   /** The leader and the faster follower are a majority. */
   @Test
   void slowDiskOfOneFollowerDelaysNoWrite() {
