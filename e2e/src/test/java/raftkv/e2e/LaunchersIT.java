@@ -161,6 +161,7 @@ class LaunchersIT {
     Path launcher = launcherOnMachine();
     describeMemory(512);
     assertThat(javaArguments(launcher, Map.of())).contains("-Xmx256m", "-Draftkv.smallHeap=true");
+    assertThat(javaArguments(launcher, Map.of("KV_JAVA_OPTS", "-Xms512m"))).contains("-Xmx512m");
 
     for (String answer : List.of("512", "a crash")) {
       Program node = launched(launcher, Map.of("NEEDED_HEAP", answer), "--id");
