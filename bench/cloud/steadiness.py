@@ -73,13 +73,14 @@ def lease_held(session: Session, cluster: Cluster, name: str, via: Callable[[], 
 
 def thin(session: Session) -> None:
     """Puts of 1 MB fill links of 100 Mbit/s. Then a node joins."""
+    # The faster follower sets the pace, so the other can fall behind without limit. Small puts go to the leader.
 
     def run(cluster: Cluster) -> None:
         settle(cluster)
         cluster.set_network(ZONES_MS, mbit=100)
-        leader, follower = cluster.leader(), cluster.follower()
+        leader = cluster.leader()
         large = partial(leader.load, "put", session.seconds, size=10**6, keys=100, in_flight=4)
-        small = partial(follower.load, "put", session.seconds, rate=20)
+        small = partial(leader.load, "put", session.seconds, rate=20)
         results = undisturbed(session, cluster, "full 100 Mbit/s", large, small)
         session.record(cluster, "full 100 Mbit/s: MB/s", results[0].per_second)
         session.record(cluster, "full 100 Mbit/s: small puts, p50 ms", results[1].p50_ms)
