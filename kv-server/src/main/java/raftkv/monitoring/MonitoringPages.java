@@ -74,7 +74,9 @@ public final class MonitoringPages {
     if (Probes.serves(request.path())) {
       NodeSource running = node;
       NodeFacts facts = running == null ? null : facts(running);
-      return new Probes(running == null, facts == null ? null : facts.status()).answer(request);
+      NodeStatus status = facts == null ? null : facts.status();
+      boolean isClientPortClosed = metrics.isClientPortClosed().getAsBoolean();
+      return new Probes(running == null, status, isClientPortClosed).answer(request);
     }
     return switch (request.path()) {
       case "/" -> status(request.query().equals(StatusPage.PAUSED));

@@ -33,14 +33,14 @@ class ProbesTest {
   void checksFollowTheNode(MemberRole role, String condition, String target, String expected) {
     node.with(role, 1).condition = condition;
 
-    assertThat(get(new Probes(false, node.status()), target)).isEqualTo(expected + "\n");
+    assertThat(get(new Probes(false, node.status(), false), target)).isEqualTo(expected + "\n");
   }
 
   @Test
   void verboseListsEachCheck() {
     node.with(MemberRole.VOTER, 1).condition = "no leader";
 
-    assertThat(get(new Probes(false, node.status()), "/readyz?verbose").lines())
+    assertThat(get(new Probes(false, node.status(), false), "/readyz?verbose").lines())
         .containsExactly(
             "503 [+]data_corruption ok",
             "[+]serializable_read ok",
@@ -49,10 +49,18 @@ class ProbesTest {
   }
 
   @Test
+  void nodeIsNotReadyWhileItsClientPortIsClosed() {
+    Probes probes = new Probes(false, node.with(MemberRole.VOTER, 1).status(), true);
+
+    assertThat(get(probes, "/readyz")).isEqualTo("503 the client port is closed\n");
+    assertThat(get(probes, "/livez")).isEqualTo("200 ok\n");
+  }
+
+  @Test
   void fencedNodeIsCorruptButAlive() {
     node.with(MemberRole.VOTER, 1).condition = "fenced";
     node.fence = new Fence(9, new StateHash(1, 2), new StateHash(3, 4));
-    Probes probes = new Probes(false, node.status());
+    Probes probes = new Probes(false, node.status(), false);
 
     assertThat(get(probes, "/readyz/data_corruption")).isEqualTo("503 fenced\n");
     assertThat(get(probes, "/livez")).isEqualTo("200 ok\n");
@@ -60,9 +68,9 @@ class ProbesTest {
 
   @Test
   void startingNodeIsAliveButAStalledOneIsNot() {
-    assertThat(get(new Probes(true, null), "/livez/serializable_read")).startsWith("200");
-    assertThat(get(new Probes(true, null), "/readyz/serializable_read")).startsWith("503");
-    assertThat(get(new Probes(false, null), "/livez/serializable_read")).startsWith("503");
+    assertThat(get(new Probes(true, null, false), "/livez/serializable_read")).startsWith("200");
+    assertThat(get(new Probes(true, null, false), "/readyz/serializable_read")).startsWith("503");
+    assertThat(get(new Probes(false, null, false), "/livez/serializable_read")).startsWith("503");
   }
 
   private static String get(Probes probes, String target) {
