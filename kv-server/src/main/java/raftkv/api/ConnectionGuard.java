@@ -73,7 +73,9 @@ final class ConnectionGuard implements GuardedMethods.Guard {
     if (exception != null) {
       return exception;
     }
-    if (RaftPeerGrpc.SERVICE_NAME.equals(method.getServiceName())) {
+    // On the client port, all methods for members are unknown.
+    if (RaftPeerGrpc.SERVICE_NAME.equals(method.getServiceName())
+        && method.getType() != MethodDescriptor.MethodType.UNKNOWN) {
       return CallKind.MEMBER;
     }
     return method.getType() == MethodDescriptor.MethodType.UNARY
