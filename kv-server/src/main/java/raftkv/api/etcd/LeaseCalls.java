@@ -193,6 +193,7 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     int field = LeaseLeasesResponse.LEASES_FIELD_NUMBER;
     return new WireMessage(
         Arrays.stream(ids).map(id -> CodedOutputStream.computeMessageSize(field, status(id))).sum(),
+        true,
         out -> {
           for (long id : ids) {
             out.writeMessage(field, status(id));

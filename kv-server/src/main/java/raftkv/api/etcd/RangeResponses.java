@@ -39,11 +39,14 @@ final class RangeResponses {
   /** A {@code KeyValue} field for each entry. No value is read until the message is written. */
   static WireMessage entries(int field, List<KvEntry> entries, boolean keysOnly) {
     long size = 0;
+    boolean hasLargeValues = false;
     for (KvEntry entry : entries) {
       size += WireMessage.fieldSize(field, sizeOf(entry, keysOnly));
+      hasLargeValues |= entry.handle() != null;
     }
     return new WireMessage(
         size,
+        keysOnly || !hasLargeValues,
         out -> {
           for (KvEntry entry : entries) {
             write(out, field, entry, keysOnly);

@@ -17,6 +17,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.inbound.DeferrableResponse;
 import raftkv.raft.Bytes;
 import raftkv.service.Draft;
 import raftkv.state.model.KvEntry;
@@ -26,8 +27,9 @@ import raftkv.state.model.KvEntry;
  * generated message would need several objects per key, and computes its size in an {@code int}.
  *
  * @param size the number of bytes that the writer writes
+ * @param isSelfContained whether any thread can run the writer, at any later time
  */
-record WireMessage(long size, Writer writer) {
+record WireMessage(long size, boolean isSelfContained, Writer writer) {
   /** What does not fit goes straight to gRPC, so a small buffer saves a copy of large values. */
   private static final int BUFFER_BYTES = 512;
 
@@ -37,17 +39,20 @@ record WireMessage(long size, Writer writer) {
   }
 
   static WireMessage of(MessageLite message) {
-    return new WireMessage(message.getSerializedSize(), message::writeTo);
+    return new WireMessage(message.getSerializedSize(), true, message::writeTo);
   }
 
   /** The message with the fields of all parts. */
   static WireMessage concat(List<WireMessage> parts) {
     long size = 0;
+    boolean isSelfContained = true;
     for (WireMessage part : parts) {
       size += part.size;
+      isSelfContained &= part.isSelfContained;
     }
     return new WireMessage(
         size,
+        isSelfContained,
         out -> {
           for (WireMessage part : parts) {
             part.writer.writeTo(out);
@@ -63,6 +68,7 @@ record WireMessage(long size, Writer writer) {
     }
     return new WireMessage(
         size,
+        false,
         out -> {
           for (T item : items) {
             encode.apply(item).asField(number).writer.writeTo(out);
@@ -90,6 +96,7 @@ record WireMessage(long size, Writer writer) {
   WireMessage asField(int number) {
     return new WireMessage(
         fieldSize(number, size),
+        isSelfContained,
         out -> {
           beginField(out, number, size);
           writer.writeTo(out);
@@ -128,12 +135,18 @@ record WireMessage(long size, Writer writer) {
   }
 
   /** Netty's transport drains it. Any other reader gets a copy. */
-  private static final class Source extends InputStream implements Drainable, KnownLength {
+  private static final class Source extends InputStream
+      implements Drainable, KnownLength, DeferrableResponse {
     private final WireMessage message;
     private @Nullable InputStream rest;
 
     Source(WireMessage message) {
       this.message = message;
+    }
+
+    @Override
+    public boolean isSelfContained() {
+      return message.isSelfContained;
     }
 
     @Override

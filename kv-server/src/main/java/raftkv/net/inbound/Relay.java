@@ -31,13 +31,16 @@ import raftkv.raft.Check;
  */
 public final class Relay {
   /** What an event counts besides the bytes of its request. */
-  private static final int EVENT_BYTES = 4 << 10;
+  private static final int EVENT_BYTES = 1 << 10;
 
-  /** The other thread starts on a batch of this size while the next one is collected. */
-  private static final int BATCH_BYTES = 64 * EVENT_BYTES;
+  /**
+   * The other thread starts on a batch of this size, about 160 small calls, while the next one is
+   * collected. Smaller batches cost the loop more rounds with the followers.
+   */
+  private static final int BATCH_BYTES = 1 << 20;
 
   /** What all I/O threads may have handed to the loop: some milliseconds of its work. */
-  private static final int MAX_PENDING_BYTES = 16 * BATCH_BYTES;
+  private static final int MAX_PENDING_BYTES = 8 * BATCH_BYTES;
 
   /** How often a waiting I/O thread checks whether the node is being closed. */
   private static final long WAIT_MILLIS = 50;

@@ -33,8 +33,9 @@ import raftkv.raft.Bytes;
  * Transport} is owned by the I/O thread. Neither half reads a field that the other one writes.
  *
  * <p>Messages cross as bytes. A parsed request can take thirty times its size, so only the loop
- * parses, one request at a time. A response is serialized by its sender, because its values are
- * readable only there, and into direct memory, where the outbound budget counts it.
+ * parses, one request at a time. A response with large values is serialized by its sender, because
+ * they are readable only there, and into direct memory, where the outbound budget counts it. A
+ * {@link DeferrableResponse} without such values is left to the I/O thread.
  */
 final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
   /**
@@ -45,6 +46,15 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
   /** What a message takes besides its bytes. Empty ones must count too. */
   private static final int MESSAGE_BYTES = 64;
+
+  /** What a new call and its headers count while they wait for the loop. */
+  private static final int HEADER_BYTES = 3 << 10;
+
+  /** The outbound budget does not count a response of this size. */
+  private static final int SMALL_BYTES = 1 << 10;
+
+  /** A larger response would keep an I/O thread from its other connections. */
+  private static final int MAX_DEFERRED_BYTES = 1 << 20;
 
   /** gRPC's default. */
   private static final int READY_THRESHOLD_BYTES = 32 << 10;
@@ -96,7 +106,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
   /** Counts the call, and sends it to the loop. Called on the I/O thread. */
   Listener<InputStream> start(InboundControl inbound, CallKind kind, Metadata headers) {
     String verdict = transport.open(kind);
-    link.toLoopPaced(() -> startHandler(inbound, verdict, headers), 0);
+    link.toLoopPaced(() -> startHandler(inbound, verdict, headers), HEADER_BYTES);
     transport.askForMore();
     return transport;
   }
@@ -153,6 +163,9 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
   }
 
   private void onEnd(boolean isComplete) {
+    if (hasEnded) {
+      return;
+    }
     hasEnded = true;
     isCancelled = !isComplete;
     requests.clear();
@@ -195,28 +208,44 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
       return;
     }
     try {
-      Response response = Response.of(getMethodDescriptor().streamResponse(message), allocator);
-      link.onLoop(() -> send(response));
+      InputStream source = getMethodDescriptor().streamResponse(message);
+      int bytes = source.available();
+      boolean isDeferred =
+          bytes <= MAX_DEFERRED_BYTES
+              && source instanceof DeferrableResponse deferrable
+              && deferrable.isSelfContained();
+      InputStream response = isDeferred ? source : Response.of(source, allocator);
+      link.onLoop(() -> send(response, MESSAGE_BYTES + bytes));
     } catch (IOException | RuntimeException failure) {
       LOG.warn("cannot serialize a response", failure);
       link.onLoop(this::reset);
     }
   }
 
-  private void send(Response response) {
+  private void send(InputStream response, int bytes) {
     if (isClosed) {
-      response.close();
+      Response.free(response);
     } else {
-      unsentBytes += MESSAGE_BYTES + response.available();
-      link.toIo(() -> transport.send(response));
+      unsentBytes += bytes;
+      link.toIo(() -> transport.send(response, bytes));
     }
   }
 
+  /**
+   * A call with one small response ends at once. It has no memory to release when that has left, so
+   * the I/O thread need not wake the loop again.
+   */
   @Override
   public void close(Status status, Metadata trailers) {
-    if (!isClosed) {
-      isClosed = true;
-      link.toIo(() -> transport.call.close(status, trailers));
+    // gRPC would log that the response of a cancelled call is missing.
+    if (isClosed || hasEnded) {
+      return;
+    }
+    isClosed = true;
+    boolean endsNow = isUnary && unsentBytes <= SMALL_BYTES;
+    link.toIo(() -> transport.close(status, trailers, endsNow));
+    if (endsNow) {
+      link.later(() -> onEnd(true));
     }
   }
 
@@ -268,6 +297,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
   @Override
   public void write(Bytes part, Runnable written) {
+    unsentBytes += part.length();
     link.toIo(() -> transport.stream.write(part, () -> link.toLoop(written)));
   }
 
@@ -292,6 +322,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
     private boolean hasAsked;
     private long unreportedBytes;
+    private boolean hasEndedOnLoop;
 
     Transport(ServerCall<InputStream, InputStream> call, InboundCall stream) {
       this.call = call;
@@ -311,7 +342,8 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     void askForMore() {
       if (!hasAsked && (wanted > 0 || aheadBytes < READ_AHEAD_BYTES)) {
         hasAsked = true;
-        call.request(1);
+        // gRPC refuses a second request. Unread, it would hold back the call's end for ever.
+        call.request(hasOneRequest ? 2 : 1);
       }
     }
 
@@ -352,11 +384,18 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
       link.toLoop(RelayedCall.this::onRequestsEnded);
     }
 
-    void send(Response response) {
-      try (response) {
-        unreportedBytes += MESSAGE_BYTES + response.available();
+    void send(InputStream response, int bytes) {
+      unreportedBytes += bytes;
+      try {
         call.sendMessage(response);
+      } finally {
+        Response.free(response);
       }
+    }
+
+    void close(Status status, Metadata trailers, boolean endsOnLoop) {
+      hasEndedOnLoop = endsOnLoop;
+      call.close(status, trailers);
     }
 
     /** With a threshold of one byte, gRPC is ready when everything has left. */
@@ -371,7 +410,9 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
     @Override
     public void onComplete() {
-      link.toLoop(() -> onEnd(true));
+      if (!hasEndedOnLoop) {
+        link.toLoop(() -> onEnd(true));
+      }
     }
 
     @Override
@@ -426,11 +467,6 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
   /** A serialized response, which gRPC drains into its frames. Closing frees it. */
   private static final class Response extends InputStream implements KnownLength, Drainable {
-    /**
-     * Like the smallest responses, which the outbound budget does not count, these skip the pool.
-     */
-    private static final int HEAP_BYTES = 1 << 10;
-
     /** A larger response is freed while it is drained, so that it never takes its size twice. */
     private static final int PIECE_BYTES = 1 << 20;
 
@@ -450,8 +486,15 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
       }
     }
 
+    /** A deferred response has nothing to free. */
+    static void free(InputStream response) {
+      if (response instanceof Response serialized) {
+        serialized.close();
+      }
+    }
+
     private static ByteBuf allocate(int size, ByteBufAllocator allocator) {
-      if (size <= HEAP_BYTES) {
+      if (size <= SMALL_BYTES) {
         return Unpooled.wrappedBuffer(new byte[size]).clear();
       }
       if (size <= PIECE_BYTES) {

@@ -120,6 +120,20 @@ class InboundControlTest {
     assertThat(first.cancelled).isEmpty();
   }
 
+  /** The loop's check overtakes a grant that an I/O thread has just made for a call on --port. */
+  @Test
+  void checkBeforeTheGrantArrivesKeepsTheReservation() {
+    List<Integer> holding = send(first, message(4 * MIB), 1);
+    send(second, LARGE, 1);
+    second.calls.get(0).checkProgress();
+    second.calls.get(0).checkProgress();
+
+    holding.forEach(first::end);
+    second.exchange();
+
+    assertThat(second.delivered).hasSize(1);
+  }
+
   @Test
   void heaviestConnectionLosesCallsWhenTheBacklogIsFull() {
     first.handlersRead = false;

@@ -28,6 +28,7 @@ final class MemoryConnection {
   /** The delivered bytes, by stream. */
   final Map<Integer, ByteArrayOutputStream> delivered = new TreeMap<>();
 
+  final List<InboundCall> calls = new ArrayList<>();
   final List<String> exceeded = new ArrayList<>();
   final List<Integer> rejected = new ArrayList<>();
   final List<Integer> cancelled = new ArrayList<>();
@@ -127,6 +128,7 @@ final class MemoryConnection {
         boolean exclusive,
         int padding,
         boolean last) {
+      calls.add((InboundCall) control.startingStream());
       String limit =
           control.admit(CallKind.valueOf(headers.get("kind").toString()), () -> rejected.add(id));
       if (limit != null) {
