@@ -1,5 +1,6 @@
 # Sourced by cluster.sh and bench/systems.sh, not run. Starts the nodes and etcd members of all demonstrations and
-# benchmarks. Expects the variables home (the source tree), work (a directory), nodes and ports.
+# benchmarks. Expects the variables home (the source tree), work (a directory), nodes and ports, and perhaps
+# second_ports for --client-port.
 #
 # Nodes are numbered from 1. With cluster_size=3, nodes 4 to 6 are a second cluster, in which their ids are 1 to 3.
 # shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
@@ -23,6 +24,7 @@ peers_of() {
 # node_command NUMBER OPTION...: sets the array command_line.
 node_command() {
   command_line=("$home/bin/kv-server" --id "$(id_of "$1")" --port "${ports[$1]}" --data-dir "$work/node$1" "${@:2}")
+  if [ -n "${second_ports[$1]:-}" ]; then command_line+=(--client-port "${second_ports[$1]}"); fi
 }
 
 # founder_command NUMBER OPTION...: the same, with the node's peers.
