@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Runs a real Kubernetes control plane on three nodes with default settings: stores ConfigMaps, restarts
-# kube-apiserver, kills the leader, scales a Deployment, and reverts the deletion of all ConfigMaps.
+# Runs a real Kubernetes control plane on the client ports of three nodes: stores Secrets, restarts
+# kube-apiserver, kills the leader, scales a Deployment, and reverts the deletion of all Secrets.
 #
 #   demo/kubernetes.sh [--megabytes N] [--heap SIZE] [--keep]
 #
-#   --megabytes  total size of the ConfigMaps of 100 KB (default 275). ConfigMaps of 1 MiB, the most that
+#   --megabytes  total size of the Secrets of 100 KB (default 275). Secrets of 1 MiB, the most that
 #                Kubernetes allows, are added: two, and one more per 50 MB
 #   --heap       the nodes' heap, such as 512m, with half as much direct memory. That fits a container of twice the size
 #   --keep       keep the directory with logs and data
@@ -43,9 +43,9 @@ while [ $# -gt 0 ]; do
 done
 require_count --megabytes "$megabytes"
 [[ $heap =~ ^([1-9][0-9]*m)?$ ]] || die 2 "--heap needs megabytes, such as 512m"
-small_maps=$((megabytes * 10))
-large_maps=$((2 + megabytes / 50))
-config_maps=$((small_maps + large_maps))
+small_secrets=$((megabytes * 10))
+large_secrets=$((2 + megabytes / 50))
+secrets=$((small_secrets + large_secrets))
 timeout_seconds=$((120 + megabytes / 5))
 
 require_disk $((3000 + 12 * megabytes))
@@ -58,27 +58,27 @@ if [ -n "$heap" ]; then export KV_HEAP=$heap KV_DIRECT=$((${heap%m} / 2))m; fi
 
 # --- the workload
 
-# store_config_maps NAME COUNT BYTES: sends each once, four at a time. A rejected write fails the demonstration.
-store_config_maps() {
-  openssl rand -hex $(($3 / 2)) >"$work/$1.value"
+# store_secrets NAME COUNT BYTES: sends each once, four at a time. A rejected write fails the demonstration.
+store_secrets() {
+  openssl rand "$3" | openssl base64 -A >"$work/$1.value"
   printf '{"metadata": {"generateName": "%s-", "labels": {"demo": "%s"}}, "data": {"value": "%s"}}' \
-    "$1" "$1" "$(<"$work/$1.value")" >"$work/config-map.json"
-  api "/api/v1/namespaces/default/configmaps?fieldManager=demo-[1-$2]" \
+    "$1" "$1" "$(<"$work/$1.value")" >"$work/secret.json"
+  api "/api/v1/namespaces/default/secrets?fieldManager=demo-[1-$2]" \
     --parallel --parallel-max 4 --fail-early --header 'Content-Type: application/json' \
-    --header 'Accept: application/vnd.kubernetes.protobuf' --data-binary "@$work/config-map.json" >/dev/null ||
-    fail "a ConfigMap was not stored: $(grep '^E' "$work/kube-apiserver.out" | tail -n 1)"
+    --header 'Accept: application/vnd.kubernetes.protobuf' --data-binary "@$work/secret.json" >/dev/null ||
+    fail "a Secret was not stored: $(grep '^E' "$work/kube-apiserver.out" | tail -n 1)"
 }
 
 # --- checks
 
-await_config_maps() { eventually "ConfigMaps listed: $config_maps" lists $config_maps configmaps --selector demo; }
+await_secrets() { eventually "Secrets listed: $secrets" lists $secrets secrets --selector demo; }
 
-update_large_maps() { kubectl label configmaps --selector demo=large --overwrite updated=yes >/dev/null; }
+update_large_secrets() { kubectl label secrets --selector demo=large --overwrite updated=yes >/dev/null; }
 
-large_maps_are_intact() {
-  kubectl get configmaps --selector demo=large,updated=yes --request-timeout 60s \
+large_secrets_are_intact() {
+  kubectl get secrets --selector demo=large,updated=yes --request-timeout 60s \
     --output 'jsonpath={range .items[*]}{.data.value}{"\n"}{end}' |
-    cmp - <(for _ in $(seq $large_maps); do cat "$work/large.value"; done) >&2
+    cmp - <(for _ in $(seq $large_secrets); do cat "$work/large.value" && echo; done) >&2
 }
 
 # --- the demonstration
@@ -88,38 +88,39 @@ started=$SECONDS
 
 title 1 "start three nodes and $(kube-apiserver --version)"
 choose_endpoints
+choose_client_ports
 start_nodes
 create_credentials
 start_apiserver
 start_workload
 
-title 2 "store $megabytes MB of ConfigMaps, and $large_maps of 1 MiB"
+title 2 "store $megabytes MB of Secrets, and $large_secrets of 1 MiB"
 storing=$SECONDS
-store_config_maps small $small_maps 100000
-store_config_maps large $large_maps $((1024 * 1024))
+store_secrets small $small_secrets 100000
+store_secrets large $large_secrets $((1024 * 1024))
 say "  ok: every write was accepted ($((SECONDS - storing)) s)"
-await_config_maps
+await_secrets
 
-title 3 "restart kube-apiserver, which reads up to 10,000 ConfigMaps per request"
+title 3 "restart kube-apiserver, which lists all Secrets before it is ready"
 component_kill kube-apiserver
 start_apiserver
-await_config_maps
+await_secrets
 
 title 4 "kill the leader"
 kill_leader
 say "  ok: node $ended is killed, and node $successor leads"
 
-title 5 "scale the Deployment to $replicas replicas, and update the large ConfigMaps"
+title 5 "scale the Deployment to $replicas replicas, and update the large Secrets"
 scale_deployment $replicas
-eventually "the ConfigMaps of 1 MiB are updated" update_large_maps
-eventually "their values are intact" large_maps_are_intact
-await_config_maps
+eventually "the Secrets of 1 MiB are updated" update_large_secrets
+eventually "their values are intact" large_secrets_are_intact
+await_secrets
 
-title 6 "delete all ConfigMaps with etcdctl, and revert that"
-quietly etcdctl --endpoints "$(endpoint_urls http)" --command-timeout 60s del --prefix /registry/configmaps/
-eventually "ConfigMaps listed: 0" lists 0 configmaps --selector demo
-revert_last_delete --prefix /registry/configmaps/
-await_config_maps
-eventually "the values of 1 MiB are intact" large_maps_are_intact
+title 6 "delete all Secrets with etcdctl, and revert that"
+quietly etcdctl --endpoints "$(endpoint_urls http)" --command-timeout 60s del --prefix /registry/secrets/
+eventually "Secrets listed: 0" lists 0 secrets --selector demo
+revert_last_delete --prefix /registry/secrets/
+await_secrets
+eventually "the values of 1 MiB are intact" large_secrets_are_intact
 say "  ok: no other node has exited"
 say "passed in $((SECONDS - started)) s"

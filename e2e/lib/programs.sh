@@ -91,8 +91,21 @@ choose_endpoints() {
   export KV_ENDPOINTS=127.0.0.1:${ports[1]},127.0.0.1:${ports[2]},127.0.0.1:${ports[3]}
 }
 
+# Gives each node a client port, which other programs then use.
+choose_client_ports() {
+  local id port=9200
+  for id in 1 2 3; do
+    port=$(free_port $((port + 1)))
+    second_ports[id]=$port
+    client_endpoints=${client_endpoints:+$client_endpoints,}127.0.0.1:$port
+  done
+}
+
 # endpoint_urls SCHEME
-endpoint_urls() { echo "$1://${KV_ENDPOINTS//,/,$1://}"; }
+endpoint_urls() {
+  local endpoints=${client_endpoints:-$KV_ENDPOINTS}
+  echo "$1://${endpoints//,/,$1://}"
+}
 
 # configure_tls CERT KEY CA [OPTION...]: gives all nodes this certificate, a cluster secret, and further options.
 configure_tls() {
