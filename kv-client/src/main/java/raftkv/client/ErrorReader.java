@@ -44,6 +44,19 @@ final class ErrorReader {
           "NO_TARGET",
           "TRANSFER_FAILED");
 
+  /** The other reasons for which a node may refuse a write without looking at its session. */
+  private static final Set<String> BEFORE_THE_SESSION =
+      Set.of(
+          "TOO_MANY_OPERATIONS",
+          "KEY_TOO_LARGE",
+          "VALUE_TOO_LARGE",
+          "RESPONSE_TOO_LARGE",
+          "LEVEL_TOO_LOW",
+          "VALUE_DAMAGED",
+          "STATE_DIVERGED",
+          "TOO_MANY_STREAMS",
+          "NOT_PERMITTED");
+
   private ErrorReader() {}
 
   /**
@@ -102,7 +115,9 @@ final class ErrorReader {
     String reason = failure.reason();
     return reason.equals(KvException.REQUEST_TOO_LARGE)
         || reason.equals("SEQ_NUM_AHEAD")
-        || (!NEVER_PROPOSED.contains(reason) && !find(failure.details(), "outcome").isEmpty());
+        || (!NEVER_PROPOSED.contains(reason)
+            && !BEFORE_THE_SESSION.contains(reason)
+            && !find(failure.details(), "outcome").isEmpty());
   }
 
   static boolean isTransportError(CopyFailure failure) {

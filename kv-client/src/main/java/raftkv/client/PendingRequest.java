@@ -361,7 +361,8 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (session == null || own == null) {
       return;
     }
-    if (outcome == Outcome.UNKNOWN) {
+    // A caller that has given up never gets this outcome, and may still ask for it.
+    if (outcome == Outcome.UNKNOWN || result.isDone()) {
       session.abandon(own.seqNum());
     } else {
       session.settle(own.seqNum());

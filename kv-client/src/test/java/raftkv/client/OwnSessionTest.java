@@ -1,6 +1,7 @@
 package raftkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static raftkv.client.Fixture.refuse;
 
 import io.grpc.Status;
@@ -56,6 +57,24 @@ class OwnSessionTest {
       assertThat(request.hasAckSeq()).isTrue();
       assertThat(request.getAckSeq()).isEqualTo(i);
     }
+  }
+
+  /** The caller was told that the outcome is unknown, and may still ask for it. */
+  @Test
+  void responseThatCameTooLateForItsCallerIsNotAcknowledged() {
+    CompletableFuture<Void> release = new CompletableFuture<>();
+    KvClient client = fixture.client();
+    fixture.cluster().node(1).next(Treatment.answerAfter(release));
+    Reply<PutResult> late = (Reply<PutResult>) client.async().put("k", KvValue.of("1"));
+    await().until(() -> fixture.cluster().node(1).received().size() == 1);
+
+    // As a thread does that has waited beyond the deadline.
+    late.completeExceptionally(late.expire());
+    release.complete(null);
+    await().until(() -> List.copyOf(fixture.trace()).toString().matches("(?is).*put answered.*"));
+    client.put("k", "2");
+
+    assertThat(fixture.putReceived(1, 1).getAckSeq()).isZero();
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -264,6 +265,35 @@ class RetryTest {
     assertThat(given.outcome()).isEqualTo(Outcome.UNKNOWN);
     assertThat(given.reason()).isEqualTo("OVERLOADED");
     assertThat(given.isTransient()).isTrue();
+  }
+
+  /** Up to release 1.3.0, a node says NOT_APPLIED even if it has not looked at the session. */
+  @Test
+  void refusalThatPrecedesTheSessionIsUnknownForAGivenId() {
+    KvClient pinned = fixture.clientForOneRound(1);
+    WriteOptions withId = WriteOptions.DEFAULT.withId(new RequestId("billing", 7), null);
+    Function<String, Outcome> outcomeAfter =
+        reason -> {
+          Refusal refusal = Refusal.of(Code.FAILED_PRECONDITION, reason, "NOT_APPLIED");
+          fixture.cluster().node(1).next(Treatment.refuse(refusal.retryAfterMillis(600_000)));
+          return fixture.failureOf(() -> pinned.put("k", KvValue.of("v"), withId)).outcome();
+        };
+
+    assertThat(
+            List.of(
+                "STORE_FULL",
+                "TOO_MANY_OPERATIONS",
+                "KEY_TOO_LARGE",
+                "VALUE_TOO_LARGE",
+                "RESPONSE_TOO_LARGE",
+                "LEVEL_TOO_LOW",
+                "VALUE_DAMAGED",
+                "STATE_DIVERGED",
+                "TOO_MANY_STREAMS",
+                "NOT_PERMITTED"))
+        .allMatch(reason -> outcomeAfter.apply(reason) == Outcome.UNKNOWN);
+    assertThat(List.of("KEY_EMPTY", "LEASE_NOT_FOUND", "SEQ_NUM_REUSED", "PERMISSION_DENIED"))
+        .allMatch(reason -> outcomeAfter.apply(reason) == Outcome.NOT_APPLIED);
   }
 
   @Test

@@ -60,7 +60,7 @@ class FailureReporterTest {
     Call put =
         fixture.callAt(1, "put", "k", "v", "--timeout", "20s", "--client-id", "me", "--seq", "1");
 
-    if (exit == ExitCode.UNAVAILABLE) {
+    if (exit == ExitCode.UNAVAILABLE || reason.equals("VALUE_TOO_LARGE")) {
       assertThat(put.code()).as("it may be a retry").isEqualTo(ExitCode.UNKNOWN);
       put = fixture.callAt(1, "put", "k", "v", "--timeout", "20s");
     }
