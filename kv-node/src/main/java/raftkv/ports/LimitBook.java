@@ -42,6 +42,9 @@ public interface LimitBook {
   /** The same for the rest of the state: keys, values, leases and sessions. */
   long bytesWithoutHistory();
 
+  /** The heap that the history takes. */
+  long historyHeapBytes();
+
   /** The oldest revision that remains if history is cut to a total size and a size on the heap. */
   long oldestWithin(long totalBytes, long heapBytes);
 

@@ -5,14 +5,14 @@ package raftkv.ports;
  *
  * <pre>
  *   heap, in sixteenths                    direct memory
- *   index and history   9, up to 11        unread responses         1/2
- *   sessions            1.5                received data            1/4
- *   caches              2                  large requests           1/16
- *   clients             5.5
+ *   the state           9, up to 12.5      unread responses         1/2
+ *   caches              1.5                received data            1/4
+ *   clients             5.5                large requests           1/16
  * </pre>
  *
- * <p>Index, history and sessions follow the heap of the smallest member (ADR 62). When the store is
- * nearly full, the clients cannot use all of their shares at once.
+ * <p>The state is the index, the sessions and the history. It follows the heap of the smallest
+ * member (ADR 62). When the store is nearly full, the clients cannot use all of their shares at
+ * once.
  */
 public final class MemoryPlan {
   /** What an idle stream is charged, of which it takes about an eighth. */
@@ -51,7 +51,9 @@ public final class MemoryPlan {
     return heapBytes / 4;
   }
 
-  /** The heap for history beside an index. It is at its minimum well before the store is full. */
+  /**
+   * The heap for history beside index and sessions. It is smallest well before the store is full.
+   */
   public static long history(long heapBytes, long indexBytes) {
     long left = heapBytes / 16 * 9 - indexBytes;
     return Math.max(minHistory(heapBytes), Math.min(left, maxHistory(heapBytes)));

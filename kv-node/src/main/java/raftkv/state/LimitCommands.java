@@ -66,6 +66,11 @@ record LimitCommands(
   }
 
   @Override
+  public long historyHeapBytes() {
+    return history.heapBytes();
+  }
+
+  @Override
   public long oldestWithin(long totalBytes, long heapBytes) {
     return history.oldestWithin(totalBytes, heapBytes);
   }

@@ -15,12 +15,14 @@ import raftkv.ports.StateReader;
 import raftkv.ports.Written;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.Delete;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Put;
+import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.SetLimits;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
@@ -108,6 +110,24 @@ class LimitMonitorTest {
 
     assertThat(state().historyBytes()).isLessThanOrEqualTo(heap / 16);
     assertThat(put("more", 1).refusal()).isEqualTo(Refusal.storeFull());
+  }
+
+  @Test
+  void historyYieldsMemoryToStoredResponses() {
+    String longKey = "k".repeat(60_000);
+    for (int i = 0; i < 80; i++) {
+      put(i % 50 + longKey, 1);
+    }
+    put("large", 100_000);
+    for (int i = 0; i < 5; i++) {
+      // The condition fails, so the response has the value.
+      write(new Delete(RequestIdentity.of("client" + i, 1), KvValue.text("large").bytes(), 1));
+    }
+    cluster.pass(500);
+
+    long sessionBytes = state().heapBytes() - state().dataBytes() - state().historyHeapBytes();
+    assertThat(sessionBytes).isGreaterThan(heap / 32);
+    assertThat(state().heapBytes()).isBetween(heap / 2, heap / 16 * 9);
   }
 
   @Test

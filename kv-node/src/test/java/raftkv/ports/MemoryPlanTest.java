@@ -24,6 +24,9 @@ class MemoryPlanTest {
     long heap = megabytes << 20;
 
     assertThat(heap - data(heap, MemoryPlan.index(heap))).isGreaterThanOrEqualTo(heap / 16 * 3);
+    long sessions = MemoryPlan.storedAnswers(heap) + MemoryPlan.sessions(heap);
+    assertThat(heap - data(heap, MemoryPlan.index(heap) + sessions))
+        .isGreaterThanOrEqualTo(heap / 16 * 2);
   }
 
   @ParameterizedTest

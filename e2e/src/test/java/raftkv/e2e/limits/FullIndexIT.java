@@ -2,9 +2,12 @@ package raftkv.e2e.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static raftkv.e2e.cluster.Waiting.PATIENCE;
 import static raftkv.e2e.limits.MonitoredCluster.DATA;
 
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -13,10 +16,13 @@ import raftkv.bench.pressure.Api;
 import raftkv.bench.pressure.Bulk;
 import raftkv.bench.pressure.Connection;
 import raftkv.bench.pressure.KeyRange;
+import raftkv.client.KvClient;
+import raftkv.client.WriteOptions;
+import raftkv.client.session.RequestId;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
 
-/** A heap that small values have filled still suffices to recover (ADR 62). */
+/** A heap that small values and sessions have filled still suffices to recover (ADR 62). */
 @Tag("long")
 @Tag("limits")
 @Tag("release")
@@ -26,6 +32,11 @@ class FullIndexIT {
 
   /** 97% of the cap. */
   private static final int KEYS = 155_000;
+
+  /** They take their 1/32 of the heap, and their responses more than 1/16. */
+  private static final int SESSIONS = 8_900;
+
+  private static final int RESPONSE_BYTES = 1_000;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -38,6 +49,7 @@ class FullIndexIT {
       cluster.awaitNewestLevel();
       NodeProcess leader = cluster.awaitLeader();
       NodeProcess lagging = cluster.without(leader).get(0);
+      fillSessions(cluster);
       try (Connection node = Api.ETCD.connect(leader.endpoint())) {
         Bulk.fill(node, DATA, KEYS, VALUE_BYTES);
         lagging.kill();
@@ -61,6 +73,20 @@ class FullIndexIT {
             });
         assertThat(cluster.awaitValue("a status", () -> cluster.status(node)).getKeyCount())
             .isGreaterThan(KEYS);
+      }
+    }
+  }
+
+  /** The delete's condition fails, so each session stores the value in its response. */
+  private static void fillSessions(Cluster cluster) {
+    try (KvClient client = cluster.connect(PATIENCE)) {
+      client.put("kept", "v".repeat(RESPONSE_BYTES));
+      for (int first = 0; first < SESSIONS; first += 100) {
+        IntStream.range(first, first + 100)
+            .mapToObj(i -> WriteOptions.DEFAULT.withId(new RequestId("client" + i, 1), null))
+            .map(options -> client.async().deleteIf("kept", 1, options))
+            .toList()
+            .forEach(CompletableFuture::join);
       }
     }
   }

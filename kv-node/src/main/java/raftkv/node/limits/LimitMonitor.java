@@ -101,7 +101,7 @@ public final class LimitMonitor {
     if (context.raft.isLeader()) {
       long expired = times.revisionAt(context.now() - book.historyNanos());
       oldest = Math.max(oldest, Retention.byAge(book, expired));
-      oldest = Math.max(oldest, Retention.byMemory(book, machine.dataBytes()));
+      oldest = Math.max(oldest, Retention.byMemory(book, machine.heapBytes()));
     }
     return oldest;
   }

@@ -15,8 +15,10 @@ public final class Retention {
     return Math.min(expiredRevision, book.oldestWithin(allowance, UNLIMITED));
   }
 
-  static long byMemory(LimitBook book, long indexBytes) {
-    return book.oldestWithin(UNLIMITED, MemoryPlan.history(book.smallestHeap(), indexBytes));
+  /** History yields to the rest of the state, sessions included. */
+  static long byMemory(LimitBook book, long stateBytes) {
+    long rest = stateBytes - book.historyHeapBytes();
+    return book.oldestWithin(UNLIMITED, MemoryPlan.history(book.smallestHeap(), rest));
   }
 
   /** Keeps at most that many bytes, which {@code DiskBudget.historyBytes} gives for a disk. */
