@@ -47,7 +47,7 @@ public record DiskBudget(
   /** A checkpoint that is too large by less than this is replaced when the next one is due. */
   private static final long OVERSIZE_SEGMENTS = 8;
 
-  /** All files of {@code node.log} and {@code audit.log}. */
+  /** All files of {@code node.log} and {@code audit.log}, and the small advisory files. */
   private static final long LOG_FILE_SEGMENTS = 8;
 
   /** The WAL's two spare segments and the one in use, a file being packed, and its copy. */

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.api.TimeMarks;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.LimitBook;
+import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.state.model.KvAnswer;
@@ -39,6 +41,9 @@ final class DiskMarginTest {
     long logFiles =
         LogSetup.FILE_BYTES * (LogSetup.FILES_KEPT + 1)
             + AuditFile.MAX_BYTES * (AuditFile.OLD_FILES + 1);
+    long smallFiles =
+        2L * PeerMessage.DroppedDeletes.MAX_BYTES
+            + (long) TimeMarks.CAPACITY * TimeMarkFile.RECORD_BYTES;
     long segmentsAndPacking = 5 * segment;
     RaftConfig.Flow flow =
         RaftConfig.of(new NodeId(1), List.of(new NodeId(1)), new EntryCodec(), limits.encode())
@@ -47,6 +52,7 @@ final class DiskMarginTest {
     long sum =
         2 * (sessionBytes + LimitBook.MIN_BYTES_ON_FULL_DISK)
             + logFiles
+            + smallFiles
             + segmentsAndPacking
             + inFlight;
 

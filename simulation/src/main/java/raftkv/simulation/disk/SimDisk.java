@@ -26,6 +26,14 @@ import raftkv.storage.values.ValueNames;
 public final class SimDisk implements Disk {
   private static final String LOG_SUFFIX = ".wal";
 
+  /**
+   * The table of dropped deletes has up to 550 KiB, however small the segments are. On a disk that
+   * is scaled down with them, it would weigh as much as 137 MiB, so its size is scaled down too.
+   */
+  private static final String UNSCALED_FILE = "dropped-deletes";
+
+  private static final long SCALE = 256;
+
   /** A read of a sector that is not in the page cache, as two of three are. */
   private static final long COLD_READ_NANOS = 80 * Timeline.MICRO;
 
@@ -408,13 +416,17 @@ public final class SimDisk implements Disk {
     return Math.max(0, usableBytes - usedBytes());
   }
 
-  /** The total size of the files. Takes no time. */
+  /** The space that the files take. Takes no time. */
   public long usedBytes() {
     long used = 0;
-    for (SimFile file : visibleFiles.values()) {
-      used += file.sizeBytes();
+    for (Map.Entry<String, SimFile> file : visibleFiles.entrySet()) {
+      used += spaceFor(file.getKey(), file.getValue().sizeBytes());
     }
     return used;
+  }
+
+  private static long spaceFor(String fileName, long bytes) {
+    return fileName.startsWith(UNSCALED_FILE) ? bytes / SCALE : bytes;
   }
 
   @Override
@@ -487,7 +499,7 @@ public final class SimDisk implements Disk {
     }
 
     private void refuseIfFull(long end) throws IOException {
-      if (end > file.sizeBytes() && freeSpaceBytes() < end - file.sizeBytes()) {
+      if (end > file.sizeBytes() && freeSpaceBytes() < spaceFor(fileName, end - file.sizeBytes())) {
         throw faults.denied("No space left on device");
       }
     }
