@@ -250,6 +250,32 @@ final class SmallDiskCatchUpTest extends ValueCluster {
   }
 
   @Test
+  void aFullFollowerDoesNotOvertakeTheSnapshotThatItRequests() {
+    start("hot");
+    third.disk.guard(
+        call -> {
+          if (call.startsWith("create segment-")) {
+            throw new IOException("No space left on device");
+          }
+        });
+    while (third.status().raft().durableIndex() >= third.machine.appliedIndex()) {
+      write(put("hot"));
+      pass(100);
+    }
+    third.forceNanos = 300 * VirtualTime.MILLI;
+
+    long applied = 0;
+    for (int i = 0; i < 40 && third.probe.arrived == 0; i++) {
+      applied = third.machine.appliedIndex();
+      write(new Put(null, key("small"), KvValue.text("")));
+      pass(300);
+    }
+
+    assertThat(third.probe.arrived).isEqualTo(1);
+    assertThat(third.probe.snapshotIndex()).isGreaterThanOrEqualTo(applied);
+  }
+
+  @Test
   void aLogRepairRefusesASnapshotThatDoesNotFitAndGetsASmallerOne() {
     retainedLogBytes = 0;
     start("hot");

@@ -37,8 +37,8 @@ final class SnapshotDemand {
   private long progressNanos;
 
   /**
-   * The lowest index of a snapshot that would free space. While this node is stuck, it does not
-   * follow the commit index, so that the snapshot is still welcome when it arrives.
+   * The lowest index of a snapshot that would free space. It follows the commit index, except while
+   * apply waits for that snapshot.
    */
   private long stuckIndex;
 
@@ -83,9 +83,10 @@ final class SnapshotDemand {
     return context.awaitsValues() && blockedIndex == ports.machine().appliedIndex() + 1;
   }
 
-  /** Whether a snapshot at that index helps, even if the log reaches as far. */
+  /** Whether a snapshot at that index helps, even if the log reaches as far. It undoes nothing. */
   boolean unblocks(long index) {
-    return (isBlocked() && index >= blockedIndex) || (isStuck() && index >= stuckIndex);
+    return (isBlocked() && index >= blockedIndex)
+        || (isStuck() && index >= Math.max(stuckIndex, context.raft.view().appliedIndex()));
   }
 
   /**
@@ -113,17 +114,25 @@ final class SnapshotDemand {
     }
     SnapshotFile newest = ports.snapshots().newest();
     long covered = newest == null ? 0 : newest.meta().lastIncluded().index();
-    if (!isStuck() || stuckIndex <= covered) {
+    if (!context.awaitsSnapshot() || stuckIndex <= covered) {
       stuckIndex = Math.max(context.raft.commitIndex(), covered + 1);
     }
+    boolean needsSpace = isStuck() && context.now() >= pauseEndNanos;
+    context.awaitsSnapshot(needsSpace && appliesFromMemory());
     if (isBlocked()) {
       ask(blockedIndex);
     } else if (context.reportedFence() != null) {
       comparison.unlessForked(() -> ask(context.raft.logBase().index()));
-    } else if (isStuck() && context.now() >= pauseEndNanos) {
+    } else if (needsSpace) {
       ask(stuckIndex);
     }
     start();
+  }
+
+  /** Such a follower would overtake every snapshot that it asks for, unless its apply waits. */
+  private boolean appliesFromMemory() {
+    NodeView view = context.raft.view();
+    return !context.raft.isLeader() && view.appliedIndex() > view.durableIndex();
   }
 
   private void ask(long minIndex) {

@@ -59,6 +59,7 @@ public final class NodeContext {
   private @Nullable Fence doubt;
   private boolean applyLags;
   private boolean awaitsValues;
+  private boolean awaitsSnapshot;
   private boolean loadsState;
   private boolean applyStalls;
   private final ApplyPauses applyPauses = new ApplyPauses();
@@ -265,6 +266,18 @@ public final class NodeContext {
     onPauseChanged();
   }
 
+  /** Whether apply is paused until a snapshot, or new space, frees this follower's full disk. */
+  public boolean awaitsSnapshot() {
+    return awaitsSnapshot;
+  }
+
+  public void awaitsSnapshot(boolean waits) {
+    if (waits != awaitsSnapshot) {
+      awaitsSnapshot = waits;
+      onPauseChanged();
+    }
+  }
+
   /** Whether the state was released, and a worker loads that of a snapshot. */
   public boolean loadsState() {
     return loadsState;
@@ -299,7 +312,7 @@ public final class NodeContext {
   }
 
   public boolean isApplyPaused() {
-    return awaitsValues || loadsState;
+    return awaitsValues || awaitsSnapshot || loadsState;
   }
 
   // Disk, stop, and forming of the cluster.
