@@ -56,11 +56,6 @@ final class ArchiveSource implements RestoreSource {
           ("warning: ignored entries " + (point.end() + 1) + " to " + highest + " after ")
               + (ArchiveOptions.END + ", including any changes of users and roles"));
     }
-    if (request.members().size() > 1) {
-      source.report.add(
-          ("restore the other members with " + ArchiveOptions.UNTIL + " " + point.target())
-              + (" " + ArchiveOptions.END + " " + point.end()));
-    }
     return source;
   }
 
@@ -168,6 +163,12 @@ final class ArchiveSource implements RestoreSource {
   @Override
   public long endIndex() {
     return point.end();
+  }
+
+  @Override
+  public List<String> pointOptions() {
+    return List.of(
+        ArchiveOptions.UNTIL + " " + point.target(), ArchiveOptions.END + " " + point.end());
   }
 
   @Override

@@ -76,7 +76,7 @@ final class Replacement implements AutoCloseable {
     nameOldFiles();
   }
 
-  /** The result of this very command, if it has created the directory's data; else null. */
+  /** The result of this very command, if it was the last to succeed here; else null. */
   @Nullable String earlierResult(List<String> command) throws IOException {
     List<String> lines = receipt();
     return lines.size() == 3 && lines.get(0).equals(digest(command)) ? lines.get(2) : null;
@@ -109,7 +109,7 @@ final class Replacement implements AutoCloseable {
   }
 
   boolean hasOldFiles() throws IOException {
-    return !contents(directory).isEmpty();
+    return contents(directory).stream().anyMatch(file -> !nameOf(file).equals(RECEIPT));
   }
 
   /** Creates a directory for temporary files, and returns where the new data belongs in it. */
@@ -118,15 +118,13 @@ final class Replacement implements AutoCloseable {
     return Files.createDirectories(node, OperatingSystem.privateDirectory());
   }
 
-  /** Puts the staged files in place of the old ones. Without any, the directory is emptied. */
+  /** Puts the staged files in place of the old ones. Without any, only the receipt remains. */
   void commit(List<String> command, String result) throws IOException {
     Path node = stage();
     Files.deleteIfExists(node.resolve(LOCK));
-    if (!contents(node).isEmpty()) {
-      List<String> receipt = List.of(digest(command), digest(node), result);
-      Files.write(
-          node.resolve(RECEIPT), receipt, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
-    }
+    List<String> receipt = List.of(digest(command), digest(node), result);
+    Files.write(
+        node.resolve(RECEIPT), receipt, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
     for (Path file : contents(node)) {
       OperatingSystem.handOver(file, directory);
     }

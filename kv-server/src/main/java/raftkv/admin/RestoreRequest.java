@@ -59,6 +59,7 @@ record RestoreRequest(
   static final String JOIN = "--join";
   static final String SKIP_DAMAGED = "--skip-damaged";
   static final String KEEP_LEASES = "--keep-leases";
+  static final String INDEX_GAP = "--index-gap";
 
   /**
    * The default and minimum gap. The old cluster may have issued indexes after the backup, as
@@ -68,8 +69,6 @@ record RestoreRequest(
 
   /** Leaves indexes exact in clients that read them as doubles, even after many restores. */
   private static final long MAX_GAP = 1_000_000_000_000L;
-
-  private static final String INDEX_GAP = "--index-gap";
 
   /** The words after {@code kv-server restore}, as typed. A flag may be repeated. */
   @Command(sortOptions = false)
@@ -96,8 +95,7 @@ record RestoreRequest(
 
     @Option(
         names = AGAIN,
-        description =
-            "restore although the same command has created the data that the node has used")
+        description = "this is a new restore, although the node has run since the same command")
     boolean again;
 
     @Option(
@@ -178,7 +176,8 @@ record RestoreRequest(
         paramLabel = "N",
         description =
             "continue N indexes after the source; at least 1000000000, the same on all members."
-                + " Default: above all clusters and restores that are recorded beside the source")
+                + " It is raised above all clusters and restores that are recorded beside the"
+                + " source")
     @Nullable String gap;
 
     @Mixin DryRun.Words dryRun = new DryRun.Words();

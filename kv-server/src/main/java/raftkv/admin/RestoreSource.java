@@ -94,6 +94,11 @@ interface RestoreSource extends AutoCloseable {
     return endIndex();
   }
 
+  /** The options that select the same state from a longer copy of the source. */
+  default List<String> pointOptions() {
+    return List.of();
+  }
+
   /** What the operator should know about the source once it is restored, line by line. */
   default List<String> report() {
     return List.of();

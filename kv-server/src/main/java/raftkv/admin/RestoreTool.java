@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -89,8 +90,8 @@ final class RestoreTool {
       // Success would be wrong too: months later, the same words mean newer data.
       ToolArguments.check(
           result == null || options.again,
-          "this command has already succeeded, and the node has run since: start it, or, to set its"
-              + (" writes aside and restore anew, add " + RestoreRequest.AGAIN));
+          "this command has already succeeded, and the node has run since. If this is a new"
+              + (" restore, add " + RestoreRequest.AGAIN + "; otherwise, just start the node"));
       if (request == null) {
         result = "node " + self + " is empty, and joins the restored node when it starts";
       } else {
@@ -121,7 +122,7 @@ final class RestoreTool {
     try (downloads;
         RestoreSource source = RestoreSource.read(found, progress, this::note)) {
       UsedIndexes used = new UsedIndexes(found, source, downloads.copy());
-      RestoreRequest request = used.withSafeGap(options.gap != null, this::note);
+      RestoreRequest request = used.withSafeGap(this::note);
       progress.begin("checking values", 0);
       RestoreSelection selection =
           new RestoreSelection(source, request.flags().keepLeases(), this::note);
@@ -143,6 +144,7 @@ final class RestoreTool {
             .write(BackupStatus.restored(source.endIndex(), nowMillis));
       }
       source.report().forEach(this::note);
+      reportSharedOptions(source, request, typed);
       reportUsers(machine.auth(), members);
       return result;
     }
@@ -176,6 +178,18 @@ final class RestoreTool {
     source.machine().release();
     source.machine().restore(beginning.at(source.endIndex() + request.indexGap(), members));
     return members;
+  }
+
+  /** The other members' copies of the source may be longer, or lack its records. */
+  private void reportSharedOptions(
+      RestoreSource source, RestoreRequest request, RestoreRequest typed) {
+    List<String> words = new ArrayList<>(source.pointOptions());
+    if (request.indexGap() != typed.indexGap()) {
+      words.add(RestoreRequest.INDEX_GAP + " " + request.indexGap());
+    }
+    if (request.members().size() > 1 && !words.isEmpty()) {
+      note("restore the other members with " + String.join(" ", words));
+    }
   }
 
   private void reportUsers(AuthState auth, Membership members) {

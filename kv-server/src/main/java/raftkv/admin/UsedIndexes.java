@@ -25,7 +25,7 @@ import raftkv.os.OperatingSystem;
  * that is known. That is the end of its archive, or the start of the range that its restore has
  * recorded. The records are in {@code restores}, in a bucket or a directory that {@code kv-cli
  * backup} manages. Their names say all that is needed: {@code FIRST-LAST-CLUSTER-TAG}, where the
- * tag is the same for all members of one restore.
+ * tag is the same for all members of one restore, and for no other.
  */
 final class UsedIndexes {
   private static final String RECORD = "[0-8]\\d{18}-[0-8]\\d{18}-[0-9a-f]{32}-[0-9a-f]{16}";
@@ -37,11 +37,24 @@ final class UsedIndexes {
   /** The local directory that has the records; null for a bucket, or if there is none. */
   private final @Nullable Path root;
 
+  /** Covers what determines the cluster's id, except for the gap, which depends on the records. */
+  private final String tag;
+
   UsedIndexes(RestoreRequest request, RestoreSource source, Downloads.@Nullable Copy copy) {
     this.request = request;
     this.source = source;
     this.copy = copy;
     this.root = copy == null ? rootOf(request.source().toAbsolutePath().normalize()) : null;
+    this.tag =
+        RestoredIdentities.digestOf(
+            List.of(
+                    request.word(),
+                    request.members(),
+                    source.last().index(),
+                    source.endIndex(),
+                    request.flags().withoutUsers(),
+                    request.flags().keepLeases())
+                .toString());
   }
 
   private @Nullable Path rootOf(Path path) {
@@ -53,14 +66,13 @@ final class UsedIndexes {
   }
 
   /**
-   * Returns the request with a sufficient gap. Only that of a single member is raised, and only if
-   * it was not given: several members must agree on theirs.
+   * Returns the request with a sufficient gap. The members of one restore ignore each other's
+   * records, so those that find the same earlier ones agree on it.
    */
-  RestoreRequest withSafeGap(boolean isGiven, Consumer<String> notes)
-      throws IOException, ToolArguments.Wrong {
+  RestoreRequest withSafeGap(Consumer<String> notes) throws IOException {
     long used = Math.max(source.usedIndex(), highestOfOthers() + DEFAULT_GAP - 1);
     for (String record : records()) {
-      if (request.members().size() == 1 || !record.endsWith(tag())) {
+      if (request.members().size() == 1 || !record.endsWith(tag)) {
         used = Math.max(used, lastOf(record));
       }
     }
@@ -69,9 +81,6 @@ final class UsedIndexes {
       return request;
     }
     long gap = ((used - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
-    ToolArguments.check(
-        !isGiven && request.members().size() == 1,
-        "later indexes were used already, so fencing tokens would repeat: add --index-gap " + gap);
     notes.accept("later indexes were used already: continuing after a gap of " + gap);
     return request.withGap(gap);
   }
@@ -111,7 +120,7 @@ final class UsedIndexes {
       throws IOException {
     long lastIndex = firstIndex + DEFAULT_GAP - 1;
     String cluster = String.valueOf(source.machine().clusterId());
-    String name = FileName.restoreRecord(firstIndex, lastIndex, cluster, tag());
+    String name = FileName.restoreRecord(firstIndex, lastIndex, cluster, tag);
     try {
       write(name, (description + "\n").getBytes(StandardCharsets.UTF_8));
     } catch (IOException refused) {
@@ -127,7 +136,7 @@ final class UsedIndexes {
     }
     // Of two restores that run at once, at least one sees the other's record now.
     for (String other : records()) {
-      if (!other.endsWith(tag()) && lastOf(other) >= firstIndex) {
+      if (!other.endsWith(tag) && lastOf(other) >= firstIndex) {
         throw new StorageFailure(
             ExitCode.UNAVAILABLE, "another restore has just taken these indexes: try again");
       }
@@ -170,9 +179,5 @@ final class UsedIndexes {
   private static long lastOf(String record) {
     int start = record.indexOf('-') + 1;
     return Long.parseLong(record, start, record.indexOf('-', start), 10);
-  }
-
-  private String tag() {
-    return RestoredIdentities.digestOf(request.word());
   }
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.archive.FileName;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvEntry;
 
@@ -33,6 +34,11 @@ abstract class ArchiveFixture {
   ToolRun restore(Object... options) {
     directory = temporary.resolve("node" + ++restores);
     return ToolRun.restore(archive, directory, options);
+  }
+
+  /** Makes the archive like a copy from which nothing was restored. */
+  void forgetRestores() throws IOException {
+    Replacement.deleteTree(archive.resolve(FileName.RESTORES));
   }
 
   KvStateMachine restored() {

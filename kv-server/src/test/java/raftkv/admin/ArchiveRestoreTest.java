@@ -51,12 +51,13 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     states.put(old.apply(new Delete(null, bytes("deleted"), Delete.ANY)), entriesOf(old.machine));
     old.archiveLog(archive);
 
+    AtomicLong start = new AtomicLong(old.index());
     states.forEach(
         (index, entries) -> {
           assertThat(restore("--until", index).expect(CLEAN).out())
               .contains("restored the state at index " + index + ":");
           assertThat(entriesOf(restored())).isEqualTo(entries);
-          assertThat(restored().appliedIndex()).isEqualTo(old.index() + GAP);
+          assertThat(restored().appliedIndex()).isEqualTo(start.addAndGet(GAP));
         });
     assertThat(restore().out()).contains("restored the state at index " + old.index() + ":");
   }
@@ -144,9 +145,11 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     assertThat(later.cluster()).isEqualTo(first);
     assertThat(later.err()).contains("ignored entries 9 to 9 after --end");
     assertThat(restored().appliedIndex()).isEqualTo(8 + GAP);
-    assertThat(restore("--until=6").cluster()).isNotEqualTo(first);
-    assertThat(restore("--until=5", "--end=8").cluster()).isNotEqualTo(first);
-    assertThat(restore("--until=6", "--end=8", "--keep-leases").cluster()).isNotEqualTo(first);
+    for (String other :
+        List.of("--until=6", "--until=5 --end=8", "--until=6 --end=8 --keep-leases")) {
+      forgetRestores();
+      assertThat(restore((Object[]) other.split(" ")).cluster()).isNotEqualTo(first);
+    }
     assertThat(restore("--until=9", "--end=8").expect(USAGE).err()).contains("is after --end 8");
   }
 
@@ -207,9 +210,9 @@ final class ArchiveRestoreTest extends ArchiveFixture {
 
     restore("--from-cluster", second).expect(CLEAN);
     assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
-    assertThat(restore("--from-cluster", first).expect(USAGE).err())
-        .contains("fencing tokens would repeat: add --index-gap 3000000000");
-    restore("--from-cluster", first, "--index-gap=3000000000").expect(CLEAN);
+    forgetRestores();
+    restore("--from-cluster", first).expect(CLEAN);
+    assertThat(restored().appliedIndex()).isEqualTo(8 + 3 * GAP);
     assertThat(restored().keyCount()).isEqualTo(6);
   }
 

@@ -163,7 +163,21 @@ final class ReplacementTest extends ArchiveFixture {
     run("--join").expect(CLEAN);
 
     assertThat(setAside()).singleElement().satisfies(this::assertOldDataIsIn);
-    assertThat(filesIn(directory)).hasSize(2).contains(directory.resolve("lock"));
+    assertThat(directory.toFile().list()).hasSize(3).contains("lock", "restored");
+  }
+
+  @Test
+  void aNodeThatHasJoinedKeepsItsDataUnlessAskedAgain() throws IOException {
+    run("--join").expect(CLEAN);
+    DataDirectory.open(FileDisk.open(directory), new NodeId(2), line -> {}).close();
+
+    assertThat(run("--join").expect(USAGE).err()).contains("add --again");
+    assertThat(directory.resolve("identity")).exists();
+
+    run("--join", "--again").expect(CLEAN);
+    assertThat(directory.resolve("identity")).doesNotExist();
+    assertThat(setAside()).hasSize(1);
+    run(archive).expect(CLEAN);
   }
 
   @Test
@@ -171,11 +185,35 @@ final class ReplacementTest extends ArchiveFixture {
     assertThat(run(archive, "--until=3").out()).contains("goes on at index " + (4 + GAP));
     assertThat(run(archive, "--replace").out()).contains("goes on at index " + (4 + 2 * GAP));
 
-    String advice = "fencing tokens would repeat: add --index-gap 3000000000";
-    assertThat(run(archive, "--replace", "--index-gap=" + GAP).expect(USAGE).err())
-        .contains(advice);
-    assertThat(restore().expect(USAGE).err()).as("three members").contains(advice);
+    assertThat(run(archive, "--replace", "--index-gap=" + GAP).out())
+        .contains("goes on at index " + (4 + 3 * GAP));
     assertThat(ToolRun.of("verify", archive).expect(CLEAN).out()).doesNotContain("warning");
+  }
+
+  @Test
+  void membersAgreeOnARaisedGapThroughTheRecordsOrThePrintedOptions() throws IOException {
+    restore("--until=3").expect(CLEAN);
+
+    ToolRun first = restore();
+
+    assertThat(first.out()).contains("goes on at index " + (4 + 2 * GAP));
+    assertThat(first.err()).contains("members with --until 4 --end 4 --index-gap 2000000000\n");
+    assertThat(restore().cluster()).isEqualTo(first.cluster());
+    forgetRestores();
+    assertThat(restore("--index-gap=2000000000").cluster()).isEqualTo(first.cluster());
+  }
+
+  @Test
+  void theSameWordWithAnotherBackupIsAnotherRestore() throws IOException {
+    Path older = old.backUpTo(temporary.resolve("kv-backup-20261226T030000.000Z.snap"));
+    old.put("c", "3");
+    Path newer = old.backUpTo(temporary.resolve("kv-backup-20261227T030000.000Z.snap"));
+    ToolRun.restore(older, temporary.resolve("first")).expect(CLEAN);
+
+    ToolRun second = ToolRun.restore(newer, temporary.resolve("second"));
+
+    assertThat(second.out()).contains("goes on at index " + (5 + 2 * GAP));
+    assertThat(second.err()).contains("the other members with --index-gap 2000000000\n");
   }
 
   @Test
