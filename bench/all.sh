@@ -54,7 +54,12 @@ measure() {
       "$bench/bystander.sh" --systems raftkv --warm-up 24 --seconds 3 --apis etcd,kv --placements LL,FF \
         watch-churn unread-connections large-txns
       ;;
-    flood) "$bench/flood.sh" ;;
+    flood)
+      "$bench/flood.sh"
+      # The fullest key indexes that the sizing table puts into these heaps.
+      "$bench/flood.sh" --heap 512m --percent 58
+      "$bench/flood.sh" --heap 1g --percent 63
+      ;;
     bystander) "$bench/bystander.sh" --seconds 12 ;;
     cold-starts) "$bench/cold-starts.sh" ;;
     attribution) "$bench/jmh.sh" ;;

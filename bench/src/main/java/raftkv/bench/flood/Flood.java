@@ -2,7 +2,6 @@ package raftkv.bench.flood;
 
 import io.grpc.Status;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import raftkv.bench.load.ClosedLoop;
@@ -16,11 +15,12 @@ import raftkv.bench.target.Failure;
  * keys of a full store in turn, so that every checkpoint has to keep old entries alive.
  *
  * @param keys the number of keys in the store
- * @param readEvery every how many transactions one reads instead; 0 for none
- * @param pauseMillis how long a refused or failed call stays in flight before the next replaces it
  */
-record Flood(Protocol protocol, String endpoint, int keys, int readEvery, long pauseMillis) {
+record Flood(Protocol protocol, String endpoint, int keys) {
   private static final KeyRange KEYS = KeyRange.prefix("k");
+
+  /** Of this many transactions, one reads instead. */
+  private static final int READ_EVERY = 4;
 
   /** The keys of the transaction with this number. */
   static List<String> batch(long number) {
@@ -41,7 +41,7 @@ record Flood(Protocol protocol, String endpoint, int keys, int readEvery, long p
 
   private Transaction transaction(long number) {
     List<String> batch = batch(number % (keys / Transaction.MAX_OPERATIONS));
-    boolean reads = readEvery > 0 && number % readEvery == 0;
+    boolean reads = number % READ_EVERY == 0;
     return reads ? new Transaction(List.of(), batch) : new Transaction(batch, List.of());
   }
 
@@ -49,8 +49,8 @@ record Flood(Protocol protocol, String endpoint, int keys, int readEvery, long p
     if (code == Status.Code.OK) {
       done.ended(null);
     } else {
-      Runnable failed = () -> done.ended(Failure.unknown(code.name()));
-      var unused = sender.timers().schedule(failed, pauseMillis, TimeUnit.MILLISECONDS);
+      // Not directly, because the next call may fail at once too.
+      sender.timers().execute(() -> done.ended(Failure.unknown(code.name())));
     }
   }
 }
