@@ -342,7 +342,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     void askForMore() {
       if (!hasAsked && (wanted > 0 || aheadBytes < READ_AHEAD_BYTES)) {
         hasAsked = true;
-        // gRPC refuses a second request. Unread, it would hold back the call's end for ever.
+        // As gRPC's own stubs do, so that it notices and refuses a second request.
         call.request(hasOneRequest ? 2 : 1);
       }
     }
