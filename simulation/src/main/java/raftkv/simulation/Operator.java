@@ -307,7 +307,7 @@ final class Operator {
   }
 
   /** Only stored responses may make this necessary. Returns whether there was such a disk. */
-  private boolean enlargeSmallDisks() {
+  boolean enlargeSmallDisks() {
     long bytes = SMALL_DISK_SEGMENTS * world.tuning().segmentBytes();
     List<SimNode> small =
         world.nodes().stream()

@@ -301,10 +301,12 @@ final class RecoveryEpisodes {
     for (int left = draw(1, 6); left > 0; ) {
       if (load.overwrite(HOT_KEY, valueBytes, segmentBytes)) {
         left--;
-      } else if (++stalls == 4) {
-        throw RecoveryPromise.violated(world, "overwrites fail with " + load.lastFailure());
-      } else {
+      } else if (++stalls < 4) {
         world.nodes().forEach(operator::freeSpace);
+      } else if (operator.enlargeSmallDisks()) {
+        operator.recover(Harm.NONE);
+      } else {
+        throw RecoveryPromise.violated(world, "overwrites fail with " + load.lastFailure());
       }
     }
     operator.recover(Harm.NONE);
