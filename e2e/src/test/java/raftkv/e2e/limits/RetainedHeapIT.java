@@ -66,8 +66,12 @@ class RetainedHeapIT {
   private static final Budget PARKED =
       new Budget(OutboundBudget.Limits.of(0).parkedBytes() / 4, Heap::requests);
 
-  /** What the transport may take for an open call, which the limit on calls accounts for. */
-  private static final long CALL_BYTES = HEAP_BYTES / MemoryPlan.streams(HEAP_BYTES) / 8;
+  /**
+   * What the transport may take for an open call: a part of what the limit on calls charges for it.
+   * On the client port, a call has objects on two threads.
+   */
+  private static final long CALL_BYTES =
+      HEAP_BYTES / MemoryPlan.streams(HEAP_BYTES) / (Boolean.getBoolean("test.clientPort") ? 6 : 8);
 
   private static final List<String> KEYS =
       IntStream.range(0, Transaction.MAX_OPERATIONS).mapToObj(Integer::toHexString).toList();
