@@ -3,14 +3,14 @@
 #
 #   bench/archive-copy.sh [--days N]
 #
-#   --days  how long one write a second is archived (default 10)
+#   --days  the age of the copy (default 30). Its last two hours, at one write a second, are measured
 #
 # The real archiver runs in virtual time, with a model of a bucket whose requests take 20 ms. Needs the test classes
 # of e2e, which 'mvn -B verify' builds. Exits with code 1 if a check fails. The output is also in bench_archive-copy.log.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
-days=10
+days=30
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 

@@ -13,13 +13,17 @@ import raftkv.archive.ArchiveWriter;
  * and prints the last index, the number of objects, the requests per day and the greatest lag in
  * milliseconds.
  *
- * <p>Only the last two hours are run at the real pace. The first has the day's base and pruning,
- * and the second stands for the other 23. The earlier hours leave few small objects, so a bucket
- * that forbids deletions would need up to 1,500 more requests a day for its listings.
+ * <p>Only the last two hours are measured. The first has the day's base and pruning, and the second
+ * stands for the other 23. The days before have far fewer writes, but as many bases and merged
+ * segments. They leave no small objects, so a bucket that forbids deletions would need up to 1,500
+ * more requests a day for its listings.
  */
 final class DaysOfWrites {
   private static final int KEEP = 7;
   private static final long REQUEST_MILLIS = 20;
+
+  /** Two such writes take as long as those of a merged segment at the real pace. */
+  private static final long SLOW_WRITE_MILLIS = ArchiveWriter.MERGE_FILES * 1_000L / 2;
 
   private final Site site;
 
@@ -31,7 +35,7 @@ final class DaysOfWrites {
 
   public static void main(String[] arguments) throws IOException {
     Path directory = Path.of(arguments[0]);
-    try (Site site = new Site(directory.resolve("archive"), KEEP, ArchiveWriter.MERGE_FILES)) {
+    try (Site site = new Site(directory.resolve("archive"), KEEP, 2)) {
       site.bucket.allowsDeletion = Boolean.parseBoolean(arguments[2]);
       DaysOfWrites days = new DaysOfWrites(site);
       days.age(Integer.parseInt(arguments[1]));
@@ -48,16 +52,37 @@ final class DaysOfWrites {
 
   /** Ends at the real pace, half an hour before a base is due. */
   private void age(int days) throws IOException {
-    long end = site.now + days * Site.DAY - 30 * Site.MINUTE;
-    long realPace = end - 20 * Site.MINUTE;
     site.startArchiver();
-    site.run(5_000, 1);
-    for (long start = site.now; site.now < realPace; ) {
-      long step = Site.HOUR - (site.now - start) % Site.HOUR;
-      site.runWithOnePass(Math.min(step, realPace - site.now), 1);
-      site.copy();
+    site.run(5_000, 0);
+    long baseDue = site.now + Site.DAY;
+    for (int day = 1; day < days; day++) {
+      baseDue = writeSlowlyUntil(baseDue + Site.MINUTE) + Site.DAY;
     }
-    site.run(end - site.now, 1);
+    writeSlowlyUntil(baseDue - 70 * Site.MINUTE);
+    site.mergeFiles = ArchiveWriter.MERGE_FILES;
+    restart();
+    site.run(baseDue - 30 * Site.MINUTE - site.now, 1);
+  }
+
+  /** Then lets the archiver merge, upload and prune. Returns when it began with that. */
+  private long writeSlowlyUntil(long end) throws IOException {
+    while (site.now < end) {
+      site.write();
+      site.followFor(SLOW_WRITE_MILLIS);
+    }
+    // Otherwise, all new segments would be uploaded as one object.
+    restart();
+    site.run(5_000, 0);
+    long began = site.now;
+    for (int pass = 0; pass < 3; pass++) {
+      site.run(6 * Site.MINUTE, 0);
+    }
+    return began;
+  }
+
+  private void restart() throws IOException {
+    site.close();
+    site.startArchiver();
   }
 
   private long measureAnHour() {

@@ -45,7 +45,10 @@ final class Site implements ArchiverClock, AutoCloseable {
   /** How often an archiver has found its cluster restored. */
   int succeeded;
 
-  private final Archiver.Settings settings;
+  /** Takes effect when the archiver starts. */
+  int mergeFiles;
+
+  private final int keep;
   private @Nullable ArchiveWriter writer;
   private @Nullable Archiver archiver;
   private int writesPerSecond;
@@ -54,7 +57,12 @@ final class Site implements ArchiverClock, AutoCloseable {
 
   Site(Path archive, int keep, int mergeFiles) {
     this.archive = archive;
-    this.settings =
+    this.keep = keep;
+    this.mergeFiles = mergeFiles;
+  }
+
+  void startArchiver() throws IOException {
+    Archiver.Settings settings =
         new Archiver.Settings(
             keep,
             Duration.ofDays(1),
@@ -62,9 +70,6 @@ final class Site implements ArchiverClock, AutoCloseable {
             mergeFiles,
             new CopyTarget(ModelBucket.URL, bucket),
             false);
-  }
-
-  void startArchiver() throws IOException {
     writer = ArchiveWriter.open(archive);
     archiver =
         new Archiver(writer, settings, () -> members, this, new PrintStream(log, true, UTF_8));
