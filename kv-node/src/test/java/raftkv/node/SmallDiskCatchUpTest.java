@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.PeerMessage;
@@ -39,6 +41,23 @@ final class SmallDiskCatchUpTest extends ValueCluster {
         leader.submit(new Put(null, key("small"), KvValue.text("")));
       }
       until(() -> leader.machine.appliedIndex() >= next);
+    }
+  }
+
+  private void refuseNewSegments() {
+    third.disk.guard(
+        call -> {
+          if (call.startsWith("create segment-")) {
+            throw new IOException("No space left on device");
+          }
+        });
+  }
+
+  private void fillThirdUntilItAppliesFromMemory() {
+    refuseNewSegments();
+    while (third.status().raft().durableIndex() >= third.machine.appliedIndex()) {
+      write(put("hot"));
+      pass(100);
     }
   }
 
@@ -231,12 +250,7 @@ final class SmallDiskCatchUpTest extends ValueCluster {
   @Test
   void aFollowerThatStaysFullRequestsSnapshotsLessAndLessOften() {
     start("hot");
-    third.disk.guard(
-        call -> {
-          if (call.startsWith("create segment-")) {
-            throw new IOException("No space left on device");
-          }
-        });
+    refuseNewSegments();
 
     for (int i = 0; i < 24; i++) {
       write(put("hot"));
@@ -252,16 +266,7 @@ final class SmallDiskCatchUpTest extends ValueCluster {
   @Test
   void aFullFollowerDoesNotOvertakeTheSnapshotThatItRequests() {
     start("hot");
-    third.disk.guard(
-        call -> {
-          if (call.startsWith("create segment-")) {
-            throw new IOException("No space left on device");
-          }
-        });
-    while (third.status().raft().durableIndex() >= third.machine.appliedIndex()) {
-      write(put("hot"));
-      pass(100);
-    }
+    fillThirdUntilItAppliesFromMemory();
     third.forceNanos = 300 * VirtualTime.MILLI;
 
     long applied = 0;
@@ -273,6 +278,27 @@ final class SmallDiskCatchUpTest extends ValueCluster {
 
     assertThat(third.probe.arrived).isEqualTo(1);
     assertThat(third.probe.snapshotIndex()).isGreaterThanOrEqualTo(applied);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void newSpaceEndsTheWaitForASnapshot(boolean restarts) {
+    start("hot");
+    network.loses = (from, message) -> message instanceof PeerMessage.SnapshotWanted;
+    fillThirdUntilItAppliesFromMemory();
+    pass(6_000);
+    write(put("hot"));
+    pass(1_000);
+    assertThat(third.machine.appliedIndex()).isLessThan(leader.machine.appliedIndex());
+    if (restarts) {
+      third.restart();
+      pass(6_000);
+    }
+
+    third.disk.guard(call -> {});
+
+    assertRecovers();
+    assertThat(third.probe.arrived).isZero();
   }
 
   @Test
