@@ -138,7 +138,12 @@ final class BuggyProduct implements AutoCloseable {
               scenario.drillsRecovery(),
               seed);
     } catch (InvocationTargetException e) {
-      return "exception: " + e.getCause();
+      Throwable cause = e.getCause();
+      if (cause instanceof VirtualMachineError || cause instanceof LinkageError) {
+        // No checker has seen the bug.
+        throw new IllegalStateException("cannot run seed " + seed + ": " + cause, e);
+      }
+      return "exception: " + cause;
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e);
     }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
@@ -19,7 +19,8 @@ import raftkv.simulation.Scenario;
  * each: {@code [NAME...] [--jobs N] [--table] [--reseed]}. With {@code --reseed} it searches beyond
  * the seeds that a bug names, and moves them to begin at the one that detects it. It has to run in
  * the root of the source tree. Exit code 1: a bug was not detected, and its file has no {@code
- * open:} line. Exit code 2: a bug no longer fits the sources, or a name matches no bug.
+ * open:} line. Exit code 2: a bug no longer fits the sources or cannot run, or a name matches no
+ * bug.
  */
 public final class PlantedBugs {
   private static final Path BUGS = Path.of("simulation/bugs");
@@ -30,7 +31,6 @@ public final class PlantedBugs {
 
   private final Path root;
   private final List<Bug> bugs;
-  private final AtomicInteger next = new AtomicInteger();
   private final @Nullable BugResult[] results;
   private final Path scratch;
   private final boolean reseeds;
@@ -85,28 +85,26 @@ public final class PlantedBugs {
     }
   }
 
+  /** Each bug has its own thread, because thread-local variables keep the product loaded. */
   private void runAll(int jobs) throws InterruptedException {
-    List<Thread> threads = new ArrayList<>();
-    for (int i = 0; i < jobs; i++) {
-      Thread thread = new Thread(this::work, "bugs-" + i);
-      threads.add(thread);
-      thread.start();
+    Semaphore slots = new Semaphore(jobs);
+    for (int i = 0; i < bugs.size(); i++) {
+      int at = i;
+      slots.acquire();
+      new Thread(() -> work(at, slots), bugs.get(at).name()).start();
     }
-    for (Thread thread : threads) {
-      thread.join();
-    }
+    slots.acquire(jobs);
   }
 
-  private void work() {
-    for (int at = next.getAndIncrement(); at < bugs.size(); at = next.getAndIncrement()) {
-      try {
-        BugResult result = search(bugs.get(at));
-        results[at] = result;
-        System.out.println(result.line());
-      } catch (IOException | RuntimeException failure) {
-        failed(failure);
-        return;
-      }
+  private void work(int at, Semaphore slots) {
+    try {
+      BugResult result = search(bugs.get(at));
+      results[at] = result;
+      System.out.println(result.line());
+    } catch (IOException | RuntimeException failure) {
+      failed(failure);
+    } finally {
+      slots.release();
     }
   }
 

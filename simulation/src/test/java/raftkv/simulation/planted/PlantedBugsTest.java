@@ -76,6 +76,30 @@ class PlantedBugsTest {
     assertThat(PlantedBugs.run(root)).isEqualTo(exitCode);
   }
 
+  @Tag("long")
+  @Test
+  void lackOfMemoryDoesNotCountAsDetection(@TempDir Path scratch) throws IOException {
+    Files.writeString(
+        scratch.resolve("memory.bug"),
+        """
+        breaks: safety
+        rule: none
+        seeds: 1..1
+        The JVM has no memory left.
+        file: simulation/src/main/java/raftkv/simulation/planted/SeedRun.java
+        <<<<
+        RunResult result =
+        ====
+        if (seed == 1) { throw new OutOfMemoryError("Metaspace"); } RunResult result =
+        >>>>
+        """);
+
+    try (BuggyProduct planted = BuggyProduct.of(Bug.readAll(scratch).get(0), ROOT, scratch)) {
+      assertThatThrownBy(() -> planted.run(Scenario.ofLevel(1), 1))
+          .hasMessage("cannot run seed 1: java.lang.OutOfMemoryError: Metaspace");
+    }
+  }
+
   @Test
   void nameThatMatchesNoBugFailsTheRun(@TempDir Path root) throws Exception {
     plantHarmlessBug(root, "breaks: safety");
