@@ -54,6 +54,7 @@ start_nodes
 await_newest_level
 quietly "$home/bench/run.sh" --endpoints "$KV_ENDPOINTS" --keys $((4 * megabytes)) --ops $((4 * megabytes)) --warm-up 0 \
   --value-bytes 250000 --in-flight 4
+keys=$(cli count '')
 eventually "the bucket exists" "${s3_curl[@]}" -X PUT "$AWS_ENDPOINT_URL/backups"
 
 component_start_as archiver "$home/bin/kv-cli" backup --follow archive --copy-to s3://backups/kv
@@ -66,5 +67,5 @@ rm -r archive node1
 
 start=$SECONDS
 KV_HEAP=512m quietly "$home/bin/kv-server" restore s3://backups/kv --id 1 --data-dir restored
-check "restored keys" "$(sed -n 's/^restored the state at index [0-9]*: \([0-9]*\) keys.*/\1/p' command.out)" $((4 * megabytes))
+check "restored keys" "$(sed -n 's/^restored the state at index [0-9]*: \([0-9,]*\) keys.*/\1/p' command.out | tr -d ,)" "$keys"
 say "  ok: restored from the bucket ($((SECONDS - start)) s)"
