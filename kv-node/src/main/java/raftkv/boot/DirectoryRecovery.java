@@ -95,6 +95,7 @@ public sealed interface DirectoryRecovery {
       if (failure.exitCode() != ExitCode.DAMAGED) {
         throw failure;
       }
+      directory.closeUnstartedLogs();
       return new Damaged(snapshots, DamagedLog.examine(directory, wal, snapshot), failure);
     }
   }

@@ -200,11 +200,16 @@ public final class DataDirectory implements AutoCloseable {
     unstartedLogs.remove(log);
   }
 
+  /** Closes a recovered log that will never start. Its open segment would keep its disk space. */
+  public void closeUnstartedLogs() {
+    unstartedLogs.forEach(QuietCleanup::close);
+    unstartedLogs.clear();
+  }
+
   /** Releases the lock. Nothing may be written afterwards. */
   @Override
   public void close() {
-    unstartedLogs.forEach(QuietCleanup::close);
-    unstartedLogs.clear();
+    closeUnstartedLogs();
     values.close();
     release(disk, lock);
   }

@@ -86,6 +86,7 @@ public final class MemoryDisk implements Disk {
   private Guard guard = call -> {};
   private boolean off;
   private long writes;
+  private int openFiles;
   private long freeSpaceBytes = 1L << 40;
   private long capacityBytes = Long.MAX_VALUE;
 
@@ -362,6 +363,10 @@ public final class MemoryDisk implements Disk {
     return file;
   }
 
+  public int openFiles() {
+    return openFiles;
+  }
+
   private final class OpenFile implements DiskFile {
     private final String name;
     private final MemoryFile file;
@@ -371,6 +376,7 @@ public final class MemoryDisk implements Disk {
     OpenFile(String name, MemoryFile file) {
       this.name = name;
       this.file = file;
+      openFiles++;
     }
 
     @Override
@@ -425,6 +431,7 @@ public final class MemoryDisk implements Disk {
 
     @Override
     public void close() {
+      openFiles -= closed ? 0 : 1;
       closed = true;
     }
 

@@ -12,6 +12,7 @@ import static raftkv.storage.wal.WalFixture.write;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.DirectoryRecovery;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.raft.ClusterId;
@@ -19,6 +20,8 @@ import raftkv.raft.DurableState;
 import raftkv.raft.HardState;
 import raftkv.raft.LogPosition;
 import raftkv.raft.Write;
+import raftkv.state.KvStateMachine;
+import raftkv.storage.DataDirectory;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.PowerCutOutcome;
 
@@ -274,6 +277,21 @@ final class LogRecoveryTest {
         .hasMessage(
             "the WAL disk/segment-* starts after 100@7,"
                 + " but no snapshot covers the entries up to there");
+  }
+
+  /** An open segment would keep its disk space for as long as the repaired node runs. */
+  @Test
+  void closesALogWhoseSnapshotIsMissing() {
+    promised(reset(1, term(7), new LogPosition(100, 7), List.of(), 100));
+    disk = disk.crash(PowerCutOutcome.none());
+
+    try (DataDirectory directory = DataDirectory.open(disk, WalFixture.NODE, warning -> {})) {
+      DirectoryRecovery found =
+          DirectoryRecovery.read(directory, CONFIG, new KvStateMachine(), warning -> {});
+
+      assertThat(found).isInstanceOf(DirectoryRecovery.Damaged.class);
+      assertThat(disk.openFiles()).isZero();
+    }
   }
 
   /**
