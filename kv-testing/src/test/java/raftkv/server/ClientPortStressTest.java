@@ -135,6 +135,8 @@ final class ClientPortStressTest {
       }
     }
     channel.shutdownNow();
+    // A call that the server has ended keeps its unread responses, which would count as leaks.
+    calls.forEach(call -> call.request(Integer.MAX_VALUE));
   }
 
   private void awaitOne(Channel channel) {
