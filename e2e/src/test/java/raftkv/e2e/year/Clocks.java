@@ -26,7 +26,10 @@ final class Clocks implements AutoCloseable {
     deleteLeftovers();
   }
 
-  /** Without libfaketime's cache, all processes see a jump at the same moment. */
+  /**
+   * Without libfaketime's cache, all processes see a jump at the same moment. By default it also
+   * moves the times of files, in some JDKs, so that no file would age.
+   */
   Map<String, String> environment() {
     return Map.of(
         "LD_PRELOAD",
@@ -34,6 +37,8 @@ final class Clocks implements AutoCloseable {
         "FAKETIME_TIMESTAMP_FILE",
         file.toString(),
         "FAKETIME_NO_CACHE",
+        "1",
+        "NO_FAKE_STAT",
         "1");
   }
 
