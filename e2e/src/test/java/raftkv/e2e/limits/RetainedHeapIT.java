@@ -73,6 +73,11 @@ class RetainedHeapIT {
   private static final long CALL_BYTES =
       HEAP_BYTES / MemoryPlan.streams(HEAP_BYTES) / (Boolean.getBoolean("test.clientPort") ? 6 : 8);
 
+  /** Netty's pool would add 2 MiB whenever another I/O thread first needs a heap buffer. */
+  private static final String JVM_OPTIONS =
+      System.getenv().getOrDefault("KV_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
+          + " -Dio.grpc.netty.shaded.io.netty.allocator.numHeapArenas=0";
+
   private static final List<String> KEYS =
       IntStream.range(0, Transaction.MAX_OPERATIONS).mapToObj(Integer::toHexString).toList();
   private static final ByteString LONG_KEY = ByteString.copyFromUtf8("k".repeat(20_000));
@@ -102,7 +107,9 @@ class RetainedHeapIT {
   @Test
   void everyKindOfWaitingRequestIsChargedWhatItHolds() throws Exception {
     try (Cluster cluster = Cluster.of(3, directory, Cluster.PATIENT_ELECTIONS)) {
-      Map<String, String> memory = Map.of("KV_HEAP", (HEAP_BYTES >> 20) + "m", "KV_DIRECT", "64m");
+      Map<String, String> memory =
+          Map.of(
+              "KV_HEAP", (HEAP_BYTES >> 20) + "m", "KV_DIRECT", "64m", "KV_JAVA_OPTS", JVM_OPTIONS);
       cluster.nodes().forEach(each -> each.startWith(memory));
       cluster.awaitNewestLevel();
       NodeProcess leader = cluster.awaitLeader();
