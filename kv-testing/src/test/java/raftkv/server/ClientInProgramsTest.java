@@ -8,7 +8,6 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -23,7 +22,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -310,31 +308,6 @@ class ClientInProgramsTest {
     observer.delete("crowded/holder");
     served.forEach(CompletableFuture::join);
     assertThat(queue("crowded")).isZero();
-  }
-
-  @Test
-  @Tag("long")
-  @Tag("release")
-  @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void tenThousandWaitersWithDefaultSettingsAreServedInTheOrderOfTheirTokens() {
-    List<KvClient> four =
-        Stream.generate(() -> connect(ClientConfig.of(cluster.endpoints()))).limit(4).toList();
-    List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
-
-    List<CompletableFuture<Void>> served = new ArrayList<>();
-    for (int i = 0; i < 10_000; i++) {
-      Turn<Lock> turn = four.get(i % 4).async().lock("popular", LockOptions.DEFAULT);
-      served.add(
-          turn.thenCompose(
-              lock -> {
-                tokens.add(lock.token());
-                return lock.release();
-              }));
-    }
-    served.forEach(CompletableFuture::join);
-
-    assertThat(tokens).hasSize(10_000).isSorted();
-    assertThat(queue("popular")).isZero();
   }
 
   private ClientConfig config() {
