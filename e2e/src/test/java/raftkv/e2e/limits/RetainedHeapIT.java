@@ -66,17 +66,16 @@ class RetainedHeapIT {
   private static final Budget PARKED =
       new Budget(OutboundBudget.Limits.of(0).parkedBytes() / 4, Heap::requests);
 
-  /**
-   * What the transport may take for an open call: a part of what the limit on calls charges for it.
-   * On the client port, a call has objects on two threads.
-   */
-  private static final long CALL_BYTES =
-      HEAP_BYTES / MemoryPlan.streams(HEAP_BYTES) / (Boolean.getBoolean("test.clientPort") ? 6 : 8);
+  /** What the transport may take for an open call: a part of what the limit on calls charges. */
+  private static final long CALL_BYTES = HEAP_BYTES / MemoryPlan.streams(HEAP_BYTES) / 8;
 
-  /** Netty's pool would add 2 MiB whenever another I/O thread first needs a heap buffer. */
+  /**
+   * Keeps two things out of the histogram: the 2 MiB that Netty's pool takes when an I/O thread
+   * first needs a heap buffer, and the dead space that a full collection otherwise leaves.
+   */
   private static final String JVM_OPTIONS =
       System.getenv().getOrDefault("KV_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
-          + " -Dio.grpc.netty.shaded.io.netty.allocator.numHeapArenas=0";
+          + " -Dio.grpc.netty.shaded.io.netty.allocator.numHeapArenas=0 -XX:MarkSweepDeadRatio=0";
 
   private static final List<String> KEYS =
       IntStream.range(0, Transaction.MAX_OPERATIONS).mapToObj(Integer::toHexString).toList();
