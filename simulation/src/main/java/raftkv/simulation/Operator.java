@@ -43,6 +43,9 @@ final class Operator {
   /** The keys that may be deleted are below {@code PREFIXES} prefixes. */
   static final int PREFIXES = 100;
 
+  /** The prefix of the files that a node has set aside. */
+  static final String DAMAGED_FILES = "damaged-";
+
   private static final long LIMIT_SECONDS = 240;
 
   /** "Writes resume ten seconds after space is available." */
@@ -232,7 +235,7 @@ final class Operator {
   /** "Delete damaged-* files yourself." */
   private static void removeDamagedFiles(SimNode node) {
     node.disk().names().stream()
-        .filter(name -> name.startsWith("damaged-"))
+        .filter(name -> name.startsWith(DAMAGED_FILES))
         .toList()
         .forEach(node.disk()::lose);
   }

@@ -63,7 +63,7 @@ final class RecoveryPromise {
     for (SimNode node : world.nodes()) {
       await(
           () -> "node " + node.id() + " uses more disk than " + allowedBytes(node) + " bytes",
-          () -> node.isServing() && node.disk().usedBytes() <= allowedBytes(node));
+          () -> node.isServing() && bytesInUse(node) <= allowedBytes(node));
     }
     for (SimNode node : world.nodes()) {
       if (node.isUp()) {
@@ -133,6 +133,11 @@ final class RecoveryPromise {
   /** History that a watch holds back is not data that is left. */
   private static long liveValueBytes(KvStateMachine state) {
     return Math.min(state.storedValueBytes(), state.liveBytes() + state.historyBytes());
+  }
+
+  /** A node keeps damaged files for inspection, and the manual leaves them to the operator. */
+  private static long bytesInUse(SimNode node) {
+    return node.disk().usedBytes() - node.disk().usedBytes(Operator.DAMAGED_FILES);
   }
 
   private long allowedBytes(SimNode node) {

@@ -418,9 +418,16 @@ public final class SimDisk implements Disk {
 
   /** The space that the files take. Takes no time. */
   public long usedBytes() {
+    return usedBytes("");
+  }
+
+  /** The same for the files whose names have this prefix. */
+  public long usedBytes(String prefix) {
     long used = 0;
     for (Map.Entry<String, SimFile> file : visibleFiles.entrySet()) {
-      used += spaceFor(file.getKey(), file.getValue().sizeBytes());
+      if (file.getKey().startsWith(prefix)) {
+        used += spaceFor(file.getKey(), file.getValue().sizeBytes());
+      }
     }
     return used;
   }
