@@ -108,6 +108,8 @@ def lossy(session: Session) -> None:
         for round_trip, loss, seconds in (160, 1, session.seconds), (400, 0, 15):
             name = f"{round_trip} ms, {loss}% loss"
             cluster.set_network(round_trip, loss)
+            # A jump in latency stalls all links at once, until TCP has adapted. That may cause an election.
+            node.load("put", 5, size=1024, rate=20)
             with lease_held(session, cluster, name, lambda: node):
                 [puts] = undisturbed(session, cluster, name, partial(node.load, "put", seconds, size=1024, rate=20))
             session.record(cluster, f"{name}: put on a follower, p50 ms", puts.p50_ms)
