@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Waiting;
 
 /** Follows the recipe that purges a secret, and searches all files for it. */
@@ -53,7 +54,10 @@ final class PurgeIT extends ExamplesFixture {
   private void leak() throws IOException {
     client().put("app/other", "kept");
     client().put("app/password", SECRET);
-    shell.run("kv-cli del app/password");
+    // The next write of the same client would release the response.
+    try (KvClient once = KvClient.connect(config())) {
+      once.delete("app/password");
+    }
     long last = client().put("app/password", SECRET + "!".repeat(600)).modIndex();
     shell.run("kv-cli snapshot");
     Waiting.eventually("the archive has index " + last)
