@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures everything in docs/benchmarks.md, in about two hours. Run it on an otherwise idle machine.
+# Runs the benchmarks on loopback, in about two hours. Run it on an otherwise idle machine.
 #
 #   bench/all.sh [PART...]    default: all parts, in the order below
 #
@@ -76,6 +76,9 @@ if [ $# -eq 0 ]; then set -- "${all[@]}"; fi
 for part; do
   [[ " ${all[*]} " == *" $part "* ]] || { echo "all.sh: unknown part '$part'; see --help" >&2; exit 2; }
 done
+
+# A rebuild invalidates the class data cache, without which a node starts more slowly and needs more memory.
+"$home/bin/make-archives" --if-missing
 
 # The scripts write their own logs to the current directory.
 mkdir -p "$bench/target" "$results"
