@@ -1,7 +1,6 @@
 #!/bin/sh
 # Tables of the runs of bench/compare.sh, from their raw lines:
-# `bench/report.sh bench/results/NAME`. Writes *.md beside them, and prints the tables; with
-# --into FILE it puts the tables there instead, between marks.
+# `bench/report.sh bench/results/NAME`. Writes *.md beside them, and prints the tables.
 set -eu
 case ${1:-} in -h | --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0 ;; esac
 self=$0

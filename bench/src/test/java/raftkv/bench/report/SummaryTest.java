@@ -8,12 +8,11 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From lines of results to tables and a document. */
+/** From lines of results to tables. */
 class SummaryTest {
   @TempDir private Path directory;
 
@@ -86,15 +85,5 @@ class SummaryTest {
     level("raftkv", 1, 50);
 
     assertThat(summary()).contains("CPU time of the client").contains("| raftkv | 90 |\n");
-  }
-
-  @Test
-  void tablesReplaceWhatWasBetweenTheMarksOfADocument() {
-    String begin = "<!-- comparison: begin -->";
-    String end = "<!-- comparison: end -->";
-
-    List<String> filled = Summary.filled(List.of("a", begin, "old", end, "b"), List.of("new"));
-
-    assertThat(filled).containsExactly("a", begin, "", "new", "", end, "b");
   }
 }
