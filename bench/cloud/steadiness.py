@@ -107,11 +107,15 @@ def lossy(session: Session) -> None:
         node = cluster.follower()
         for round_trip, loss, seconds in (160, 1, session.seconds), (400, 0, 15):
             name = f"{round_trip} ms, {loss}% loss"
-            cluster.set_network(round_trip, loss)
-            # A jump in latency stalls all links at once, until TCP has adapted. That may cause an election.
-            node.load("put", 5, size=1024, rate=20)
             with lease_held(session, cluster, name, lambda: node):
-                [puts] = undisturbed(session, cluster, name, partial(node.load, "put", seconds, size=1024, rate=20))
+                # A jump in latency stalls all links at once, until TCP has adapted. That may cause an election.
+                term = cluster.term()
+                cluster.set_network(round_trip, loss)
+                jump = node.load("put", 5, size=1024, rate=20)
+                session.record(cluster, f"{name}: new terms at the jump", cluster.term() - term)
+                session.record(cluster, f"{name}: failed requests at the jump", jump.failed, at_most=0)
+                load = partial(cluster.follower().load, "put", seconds, size=1024, rate=20)
+                [puts] = undisturbed(session, cluster, name, load)
             session.record(cluster, f"{name}: put on a follower, p50 ms", puts.p50_ms)
         lease = {"ID": node.post("/v3/lease/grant", {"TTL": 5})["ID"]}
         expiry = seconds_until(lambda: node.post("/v3/lease/timetolive", lease).get("TTL") == "-1", 30)
