@@ -9,6 +9,7 @@ import java.util.List;
 /** The program behind {@code bench/report.sh}. */
 public final class Summary {
   private static final int USAGE = 2;
+  private static final String REPORT = "comparison";
 
   private Summary() {}
 
@@ -24,7 +25,7 @@ public final class Summary {
       end("no results in " + results.getParent());
     }
     List<String> tables = new Comparison(levels).tables();
-    Files.write(results.resolveSibling("comparison.md"), tables);
+    Files.write(results.resolveSibling(REPORT + ".md"), tables);
     tables.forEach(System.out::println);
   }
 
