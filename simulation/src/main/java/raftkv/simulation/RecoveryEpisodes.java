@@ -71,7 +71,6 @@ final class RecoveryEpisodes {
     for (int left = draw(1, 3); left > 0 && !operator.hasRestored(); left--) {
       playIncident(this::playEpisode, left == 1);
     }
-    // These come last, so that the recorded seeds of planted bugs keep their histories up to here.
     if (!operator.hasRestored() && oneIn(2)) {
       playIncident(oneIn(2) ? this::fillAndDeleteOneByOne : damage::damageValueInLog, true);
     } else if (!operator.hasRestored() && oneIn(2)) {

@@ -17,6 +17,7 @@ import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
+import raftkv.storage.DataDirectory;
 
 /**
  * Checks what must hold within a bounded time, once the faults have stopped and the operator has
@@ -24,7 +25,8 @@ import raftkv.state.model.Put;
  *
  * <ol>
  *   <li>The cluster accepts writes, and every running member catches up and can checkpoint.
- *   <li>Disk use falls to what docs/sizing.md gives for the data that is left.
+ *   <li>Disk use falls to what docs/sizing.md gives for the data that is left, and no node keeps
+ *       more than two snapshots.
  *   <li>Every node can restart, with unchanged settings.
  *   <li>No data is lost: every node's backup equals the reference model. The {@link Operator} has
  *       removed or overwritten the keys without an intact copy, and checked the report of them.
@@ -43,6 +45,9 @@ final class RecoveryPromise {
 
   /** With less free space than this, value files are packed (docs/internals/budgets.md). */
   private static final long SPARE_FILES = 16;
+
+  /** The newest snapshot and the one before it (docs/internals/budgets.md). */
+  private static final long KEPT_SNAPSHOTS = 2;
 
   private static final double PACKED_FACTOR = 1.15;
 
@@ -64,6 +69,9 @@ final class RecoveryPromise {
       await(
           () -> "node " + node.id() + " uses more disk than " + allowedBytes(node) + " bytes",
           () -> node.isServing() && bytesInUse(node) <= allowedBytes(node));
+      await(
+          () -> "node " + node.id() + " keeps " + snapshots(node) + " snapshots",
+          () -> snapshots(node) <= KEPT_SNAPSHOTS);
     }
     for (SimNode node : world.nodes()) {
       if (node.isUp()) {
@@ -138,6 +146,13 @@ final class RecoveryPromise {
   /** A node keeps damaged files for inspection, and the manual leaves them to the operator. */
   private static long bytesInUse(SimNode node) {
     return node.disk().usedBytes() - node.disk().usedBytes(Operator.DAMAGED_FILES);
+  }
+
+  /** Simulated snapshots are so small that hundreds of them fit into {@link #allowedBytes}. */
+  private static long snapshots(SimNode node) {
+    return node.disk().names().stream()
+        .filter(name -> name.startsWith(DataDirectory.SNAPSHOT_PREFIX))
+        .count();
   }
 
   private long allowedBytes(SimNode node) {

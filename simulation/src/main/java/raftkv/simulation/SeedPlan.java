@@ -42,12 +42,6 @@ record SeedPlan(
   /** The size of the WAL segments and value files in {@link #scaledDown}. */
   static final int SCALED_FILE_BYTES = 64 << 10;
 
-  /**
-   * From this seed on, watches cross gaps in the history. That changes the timing of a run, and the
-   * lower seeds are those that are known to detect the planted bugs.
-   */
-  static final long FIRST_EXTENDED_SEED = 10_000;
-
   static SeedPlan draw(RandomGenerator random, Pressure pressure, boolean cold) {
     int severity = (int) Xoshiro256.between(random, 0, 3);
     long[] gaps = {4_000, 2_000, 1_200, 600};

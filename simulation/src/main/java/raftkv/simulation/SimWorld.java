@@ -179,11 +179,9 @@ public final class SimWorld {
   }
 
   private Pressure pressure() {
-    Pressure drawn =
-        scenario.drillsRecovery()
-            ? Pressure.scaledDown(SeedPlan.SCALED_FILE_BYTES)
-            : Pressure.draw(new Xoshiro256(~seed), scenario.level());
-    return seed < SeedPlan.FIRST_EXTENDED_SEED ? drawn : drawn.crossingGaps();
+    return scenario.drillsRecovery()
+        ? Pressure.scaledDown(SeedPlan.SCALED_FILE_BYTES)
+        : Pressure.draw(new Xoshiro256(~seed), scenario.level());
   }
 
   private void buildMachines(MemberPlan members, long nodeSeeds) {

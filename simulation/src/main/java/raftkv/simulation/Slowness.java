@@ -6,8 +6,8 @@ import raftkv.raft.Xoshiro256;
 import raftkv.simulation.time.Timeline;
 
 /**
- * The links or disks of a seed that is slow for its whole run. The standard seeds from {@link
- * SeedPlan#FIRST_EXTENDED_SEED} on that end in 7 are, and the digit before says how.
+ * The links or disks of a seed that is slow for its whole run. The standard seeds that end in 7
+ * are, and they take turns at four kinds of slowness.
  *
  * @param distanceNanos the least latency of a link, which varies by a quarter; 0 for the usual one
  * @param bytesPerSecond the bandwidth of a link; 0 for no limit
@@ -20,7 +20,7 @@ record Slowness(long distanceNanos, long bytesPerSecond, long forceNanos) {
 
   static Slowness of(long seed, Scenario scenario) {
     boolean isStandard = scenario.equals(Scenario.ofLevel(FormatLevel.NEWEST.number()));
-    if (!isStandard || seed < SeedPlan.FIRST_EXTENDED_SEED || seed % 10 != 7) {
+    if (!isStandard || seed % 10 != 7) {
       return NONE;
     }
     RandomGenerator random = new Xoshiro256(-seed);

@@ -87,7 +87,6 @@ class SeedsTest {
   @Test
   void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
     EventCounts total = run(Scenario.ofLevel(FormatLevel.NEWEST.number()), EXHAUSTIVE ? 210 : 80);
-    total.add(run(Scenario.ofLevel(FormatLevel.NEWEST.number()), SeedPlan.FIRST_EXTENDED_SEED, 4));
     total.add(run(Scenario.MEMBERS, EXHAUSTIVE ? 60 : 30));
     total.add(run(Scenario.USERS, 15));
     total.add(run(Scenario.RECOVERY, EXHAUSTIVE ? 300 : 123));

@@ -63,16 +63,6 @@ public record Pressure(
     return new Pressure(segmentBytes / 4, NONE.uncommittedEntries, requests, segmentBytes);
   }
 
-  /** The same limits, with watches that outlive the history if they have missed nothing. */
-  public Pressure crossingGaps() {
-    WatchLimits old = requests.watches();
-    WatchLimits watches =
-        new WatchLimits(
-            old.nodeBytes(), old.messageBytes(), old.stepsPerTurn(), old.progressNanos(), true);
-    return new Pressure(
-        commandBytes, uncommittedEntries, requests.withWatches(watches), cachedLogBytes);
-  }
-
   /** Whether a few writes fill the write window. */
   public boolean hasNarrowWindow() {
     return requests.writes().maxCost() < KvService.WRITE_WINDOW_COST;
@@ -102,7 +92,7 @@ public record Pressure(
   }
 
   private static WatchLimits watches(long messageBytes, long stepsPerTurn) {
-    return new WatchLimits(1 << 20, messageBytes, stepsPerTurn, Timeline.SECOND, false);
+    return new WatchLimits(1 << 20, messageBytes, stepsPerTurn, Timeline.SECOND, true);
   }
 
   private static long powerOfTwo(RandomGenerator random, int minExponent, int maxExponent) {

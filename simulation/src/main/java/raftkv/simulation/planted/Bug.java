@@ -15,8 +15,6 @@ import raftkv.simulation.Scenario;
  * breaks: safety
  * rule: safety rule 1.1
  * checker: promises
- * level: 2
- * seeds: 1..20
  * Votes are asked for before they are durable.
  * file: raft/src/main/java/raftkv/raft/Candidate.java
  * &lt;&lt;&lt;&lt;
@@ -30,9 +28,9 @@ import raftkv.simulation.Scenario;
  * @param breaks whether the bug breaks safety or only liveness
  * @param rule the broken safety rule, or the section of the paper or the thesis
  * @param checkers the checkers that may detect it first, or empty if any may
- * @param scenario level 1 unless the file names another; {@code members: true} adds membership
- *     changes, and {@code users: true} users
- * @param seeds the seeds that must detect it
+ * @param scenario the newest format level. A line such as {@code level: 2, because ...} chooses an
+ *     older one, and must give the reason. {@code members: true} adds membership changes, {@code
+ *     users: true} adds users, and {@code recovery: true} plays recovery episodes
  * @param words describes the mistake
  * @param open why the simulator does not detect the bug yet, or empty if it must
  */
@@ -42,7 +40,6 @@ record Bug(
     String rule,
     List<String> checkers,
     Scenario scenario,
-    Seeds seeds,
     String words,
     String open,
     List<Change> changes) {
@@ -52,19 +49,6 @@ record Bug(
   enum Breaks {
     SAFETY,
     LIVENESS
-  }
-
-  /** A range of seeds, both ends included. */
-  record Seeds(long from, long to) {
-    static Seeds parse(String text) {
-      int dots = text.indexOf("..");
-      return new Seeds(
-          Long.parseLong(text.substring(0, dots)), Long.parseLong(text.substring(dots + 2)));
-    }
-
-    long count() {
-      return to - from + 1;
-    }
   }
 
   /** A replacement in one source file. */
@@ -90,13 +74,6 @@ record Bug(
       bugs.add(read(file));
     }
     return bugs;
-  }
-
-  /** Rewrites this bug's file so that the same number of seeds begins at another one. */
-  void moveSeeds(Path directory, long first) throws IOException {
-    Path file = directory.resolve(name + ENDING);
-    String line = "seeds: " + first + ".." + (first + seeds.count() - 1);
-    Files.writeString(file, Files.readString(file).replaceFirst("(?m)^seeds: .*$", line));
   }
 
   private static Bug read(Path file) throws IOException {

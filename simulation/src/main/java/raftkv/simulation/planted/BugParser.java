@@ -4,10 +4,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import raftkv.ports.FormatLevel;
 import raftkv.simulation.Scenario;
 
 /** Parses the file of a {@link Bug}. */
 final class BugParser {
+  private static final Pattern FIELD = Pattern.compile("[a-z]+: ");
+  private static final Pattern LEVEL = Pattern.compile("([1-9][0-9]?), because .+");
+
   private final String name;
   private final List<String> lines;
   private int next;
@@ -16,11 +22,10 @@ final class BugParser {
   private String rule = "";
   private String open = "";
   private List<String> checkers = List.of();
-  private int level = 1;
+  private int level = FormatLevel.NEWEST.number();
   private boolean members;
   private boolean users;
   private boolean recovery;
-  private Bug.Seeds seeds = new Bug.Seeds(1, 0);
   private final StringBuilder words = new StringBuilder();
   private Path file = Path.of("");
   private final List<Bug.Change> changes = new ArrayList<>();
@@ -34,9 +39,8 @@ final class BugParser {
     while (next < lines.size()) {
       takeLine(lines.get(next++));
     }
-    if (changes.isEmpty() || seeds.count() < 1 || rule.isEmpty() || words.isEmpty()) {
-      throw new IllegalArgumentException(
-          name + ": needs a rule, seeds, a description and a change");
+    if (changes.isEmpty() || rule.isEmpty() || words.isEmpty()) {
+      throw new IllegalArgumentException(name + ": needs a rule, a description and a change");
     }
     return new Bug(
         bugName,
@@ -44,7 +48,6 @@ final class BugParser {
         rule,
         checkers,
         new Scenario(level, members, users, recovery),
-        seeds,
         words.toString(),
         open,
         List.copyOf(changes));
@@ -63,14 +66,30 @@ final class BugParser {
       case "rule" -> rule = value;
       case "open" -> open = value;
       case "checker" -> checkers = List.of(value.split(", ", -1));
-      case "level" -> level = Integer.parseInt(value);
+      case "level" -> level = olderLevel(value);
       case "members" -> members = Boolean.parseBoolean(value);
       case "users" -> users = Boolean.parseBoolean(value);
       case "recovery" -> recovery = Boolean.parseBoolean(value);
-      case "seeds" -> seeds = Bug.Seeds.parse(value);
       case "file" -> file = Path.of(value);
-      default -> words.append(words.isEmpty() || line.isBlank() ? "" : " ").append(line.strip());
+      default -> describe(line);
     }
+  }
+
+  private void describe(String line) {
+    if (FIELD.matcher(line).lookingAt()) {
+      throw new IllegalArgumentException(name + ": unknown field in the line '" + line + "'");
+    }
+    words.append(words.isEmpty() || line.isBlank() ? "" : " ").append(line.strip());
+  }
+
+  /** A file that named the newest level would be left behind by the next one. */
+  private int olderLevel(String value) {
+    Matcher matcher = LEVEL.matcher(value);
+    if (!matcher.matches() || Integer.parseInt(matcher.group(1)) >= FormatLevel.NEWEST.number()) {
+      throw new IllegalArgumentException(
+          name + ": name only an older level, with a reason: 'level: 2, because ...'");
+    }
+    return Integer.parseInt(matcher.group(1));
   }
 
   /**

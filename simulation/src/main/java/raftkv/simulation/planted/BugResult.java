@@ -1,16 +1,43 @@
 package raftkv.simulation.planted;
 
 import java.util.Locale;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The result for one planted bug.
  *
- * @param seeds how many seeds were run
+ * @param firstSeed where the search began
+ * @param lastSeed where it ended
  * @param failure the last seed's failure, beginning with the checker's name; null if no seed
  *     detected the bug
  */
-record BugResult(Bug bug, long seeds, double seconds, @Nullable String failure) {
+record BugResult(Bug bug, long firstSeed, long lastSeed, @Nullable String failure) {
+  /**
+   * Runs seeds from {@code first} on, until one fails with the bug. That seed must pass without the
+   * bug, or else it proves nothing. Both functions return the failure of a seed, or null.
+   */
+  static BugResult search(
+      Bug bug,
+      long first,
+      int maxSeeds,
+      LongFunction<@Nullable String> withBug,
+      LongFunction<@Nullable String> withoutBug) {
+    for (long seed = first; seed < first + maxSeeds; seed++) {
+      String failure = withBug.apply(seed);
+      if (failure == null) {
+        continue;
+      }
+      String control = withoutBug.apply(seed);
+      if (control != null) {
+        throw new IllegalStateException(
+            "seed %d %s fails without %s: %s".formatted(seed, bug.scenario(), bug.name(), control));
+      }
+      return new BugResult(bug, first, seed, failure);
+    }
+    return new BugResult(bug, first, first + maxSeeds - 1, null);
+  }
+
   boolean isCaught() {
     return failure != null;
   }
@@ -35,13 +62,13 @@ record BugResult(Bug bug, long seeds, double seconds, @Nullable String failure) 
   }
 
   /** One line of progress output. */
-  String line() {
+  String line(double seconds) {
     return String.format(
         Locale.ROOT,
-        "%-8s %-40s %3d seeds %5.1f s  %s",
+        "%-8s %-40s %-18s %5.1f s  %s",
         isCaught() ? "caught" : isMissed() ? "SURVIVED" : "open",
         bug.name(),
-        seeds,
+        "seeds " + firstSeed + ".." + lastSeed,
         seconds,
         failure == null ? whyUndetected() : firstLine(failure));
   }
@@ -56,16 +83,5 @@ record BugResult(Bug bug, long seeds, double seconds, @Nullable String failure) 
         .findFirst()
         .orElse("")
         .transform(line -> line.substring(0, Math.min(line.length(), 120)));
-  }
-
-  /** A row of the table in simulation/bugs/README.md. */
-  String row() {
-    return String.format(
-        Locale.ROOT,
-        "| %s | %s | %s | %s |",
-        bug.name(),
-        bug.words(),
-        bug.rule(),
-        isCaught() ? checker() : "open: " + bug.open());
   }
 }

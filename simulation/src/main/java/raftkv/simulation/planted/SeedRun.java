@@ -22,9 +22,12 @@ public final class SeedRun {
       int level, boolean changesMembers, boolean hasUsers, boolean drillsRecovery, long seed) {
     Scenario scenario = new Scenario(level, changesMembers, hasUsers, drillsRecovery);
     RunResult result = new SimWorld(seed, scenario, RunLimits.NONE, null).run();
-    if (!result.isGood() || level > 1) {
-      return result.failure();
-    }
+    boolean isStandard = scenario.equals(Scenario.ofLevel(level));
+    return result.isGood() && isStandard ? runScripts(seed) : result.failure();
+  }
+
+  /** These scripts reach what random faults hide or miss. Each builds a cluster of its own. */
+  private static @Nullable String runScripts(long seed) {
     String failure = SilentLeaderCheck.run(seed);
     if (failure == null) {
       failure = UpgradeCheck.run(seed);

@@ -9,7 +9,7 @@ import raftkv.simulation.time.Timeline;
 /**
  * Replaces the nodes of a cluster one at a time, with second thoughts and restarts in between, and
  * checks when the state gets its new level. Then an old program comes back on an empty volume. Each
- * seed for a planted bug includes this check.
+ * standard seed for a planted bug includes this check.
  */
 public final class UpgradeCheck {
   private static final String CHECKER = "upgrade: ";

@@ -6,15 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongFunction;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.ports.FormatLevel;
 import raftkv.simulation.Scenario;
 
 /**
@@ -53,17 +57,8 @@ class PlantedBugsTest {
 
   @Tag("long")
   @Test
-  void plantedBugIsDetectedAndTheProductStaysUnchanged(@TempDir Path scratch) throws IOException {
-    Bug bug =
-        Bug.readAll(BUGS).stream()
-            .filter(each -> each.name().equals("raft-ack-not-durable"))
-            .findFirst()
-            .orElseThrow();
-
-    try (BuggyProduct planted = BuggyProduct.of(bug, ROOT, scratch)) {
-      assertThat(planted.run(Scenario.ofLevel(1), 1)).startsWith("durable before it is said");
-    }
-    assertThat(SeedRun.run(1, false, false, false, 1)).isNull();
+  void plantedBugIsDetectedAndTheProductStaysUnchanged() throws Exception {
+    assertThat(PlantedBugs.run(ROOT, "raft-ack-not-durable", "--max-seeds", "20")).isZero();
   }
 
   @Tag("long")
@@ -73,7 +68,7 @@ class PlantedBugsTest {
       throws Exception {
     plantHarmlessBug(root, line);
 
-    assertThat(PlantedBugs.run(root)).isEqualTo(exitCode);
+    assertThat(PlantedBugs.run(root, "--max-seeds", "1")).isEqualTo(exitCode);
   }
 
   @Tag("long")
@@ -84,7 +79,6 @@ class PlantedBugsTest {
         """
         breaks: safety
         rule: none
-        seeds: 1..1
         The JVM has no memory left.
         file: simulation/src/main/java/raftkv/simulation/planted/SeedRun.java
         <<<<
@@ -115,7 +109,6 @@ class PlantedBugsTest {
         """
         %s
         rule: none
-        seeds: 1..1
         A field has another name.
         file: Unused.java
         <<<<
@@ -125,6 +118,7 @@ class PlantedBugsTest {
         >>>>
         """
             .formatted(line));
+    Files.copy(BUGS.resolve("README.md"), root.resolve("simulation/bugs/README.md"));
   }
 
   @Test
@@ -138,14 +132,62 @@ class PlantedBugsTest {
   }
 
   @Test
-  void movedSeedsKeepTheirNumberAndTheBug(@TempDir Path scratch) throws IOException {
-    Files.copy(BUGS.resolve("raft-ack-not-durable.bug"), scratch.resolve("copy.bug"));
-    Bug before = Bug.readAll(scratch).get(0);
+  void bugRunsAtTheNewestLevelUnlessItGivesAReason() {
+    assertThat(bug("a").scenario()).isEqualTo(Scenario.ofLevel(FormatLevel.NEWEST.number()));
+    assertThat(bug("a", "level: 2, because only it has the code").scenario())
+        .isEqualTo(Scenario.ofLevel(2));
+  }
 
-    before.moveSeeds(scratch, 700);
+  @Test
+  void bugCannotNameSeedsOrTheNewestLevelOrOmitTheReason() {
+    String newest = "level: " + FormatLevel.NEWEST.number() + ", because it is the newest";
 
-    Bug after = Bug.readAll(scratch).get(0);
-    assertThat(after.seeds()).isEqualTo(new Bug.Seeds(700, 699 + before.seeds().count()));
-    assertThat(after.changes()).isEqualTo(before.changes());
+    assertThatThrownBy(() -> bug("a", newest)).hasMessageContaining("only an older level");
+    assertThatThrownBy(() -> bug("a", "level: 2")).hasMessageContaining("with a reason");
+    assertThatThrownBy(() -> bug("a", "seeds: 1..9")).hasMessageContaining("unknown field");
+  }
+
+  @Test
+  void searchGoesOnFromTheHintUpToItsLimit() {
+    LongFunction<@Nullable String> withBug = seed -> seed % 10 == 0 ? "elections: two" : null;
+
+    BugResult caught = BugResult.search(bug("a"), 11, 10, withBug, seed -> null);
+
+    assertThat(caught.lastSeed()).isEqualTo(20);
+    assertThat(caught.checker()).isEqualTo("elections");
+    assertThat(BugResult.search(bug("a"), 11, 9, withBug, seed -> null).isMissed()).isTrue();
+  }
+
+  @Test
+  void seedThatAlsoFailsWithoutTheBugCatchesNothing() {
+    assertThatThrownBy(() -> BugResult.search(bug("a"), 3, 1, seed -> "with", seed -> "without"))
+        .hasMessageContaining("seed 3")
+        .hasMessageEndingWith("fails without a: without");
+  }
+
+  @Test
+  void tableKeepsTheLastCatchingSeedOfEachBug(@TempDir Path scratch) throws IOException {
+    Path file = Files.copy(BUGS.resolve("README.md"), scratch.resolve("README.md"));
+    Bug first = bug("first");
+    Bug second = bug("second");
+    List<Bug> bugs = List.of(first, second);
+    assertThat(new BugTable(file, bugs).hint(first)).isEqualTo(1);
+
+    new BugTable(file, bugs).update(new BugResult(first, 1, 7, "elections: two"));
+    new BugTable(file, bugs).update(new BugResult(second, 1, 9, "leases: none"));
+    new BugTable(file, bugs).update(new BugResult(second, 9, 99, null));
+
+    assertThat(new BugTable(file, bugs).hint(first)).isEqualTo(7);
+    assertThat(Files.readString(file))
+        .startsWith("# Planted bugs")
+        .contains("2 bugs planted, 1 caught.")
+        .contains("| first | A mistake. | none | elections | 7 |")
+        .contains("| second | A mistake. | none | survived | 9 |");
+  }
+
+  private static Bug bug(String name, String... fields) {
+    List<String> lines = new ArrayList<>(List.of(fields));
+    lines.addAll(List.of("rule: none", "A mistake.", "<<<<", "before", "====", "after", ">>>>"));
+    return new BugParser(name, lines).parse(name);
   }
 }
