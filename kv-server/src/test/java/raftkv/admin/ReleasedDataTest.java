@@ -51,6 +51,11 @@ import raftkv.state.store.EntrySource;
  * users. The archive's base is of index 1000000043. Then the level rose to 4, the limit of
  * operations to 1,000, and one transaction put 200 keys. One of them was deleted, and the history
  * compacted. After the backup and the last snapshot, another transaction overwrote 150 of them.
+ *
+ * <p>Those of 705b1190 are of one node that was restored from that backup, without its users. The
+ * archive's base is of index 2000000060. Then the level rose to 5, a large value was put and
+ * deleted, a compare-and-set lost, and a key got a TTL. One put follows the backup and the last
+ * snapshot.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -63,7 +68,8 @@ class ReleasedDataTest {
     "5349f795.zip, applied=27 keys=5 sessions=2 hash=8839b5685bf9272f0abb545d51616daa",
     "22489280.zip, applied=121 keys=5 sessions=6 hash=489f485371457122e1257646194f13e0",
     "49de96e2.zip, applied=78 keys=6 sessions=5 hash=0b05fc93dfce729a699172bae11eef62",
-    "0de3e13f.zip, applied=1000000067 keys=206 sessions=6 hash=61eb2f6aa209c2fb0c0d3856d6f386a3"
+    "0de3e13f.zip, applied=1000000067 keys=206 sessions=6 hash=61eb2f6aa209c2fb0c0d3856d6f386a3",
+    "705b1190.zip, applied=2000000069 keys=207 sessions=4 hash=f842e1f3f6dbf2f545532837dd024748"
   })
   void isWhole(String archive, String state) throws IOException {
     unpack(archive, directory);
@@ -201,6 +207,26 @@ class ReleasedDataTest {
         .contains("index 1000000068: 205 keys, hash 3d064a02277eff003fb71ca692c135de")
         .contains("cluster f249105efc9f0426382befdb501ad1cd");
     assertRestoredAtLevel4();
+  }
+
+  @Test
+  void backupOfLevel5RestoresAtThatLevel() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/705b1190.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 2000000065: 205 keys, hash e9e6cbe6633d4a95bf71fd9386b2fbfd")
+        .contains("cluster ad8dbac4ea54d55ef36603a8b9cdae01");
+    assertThat(state(false, note -> {}).level()).isEqualTo(5);
+  }
+
+  @Test
+  void archiveReplaysTheRaiseToLevel5(@TempDir Path archive) throws IOException {
+    unpack("705b1190-archive.zip", archive);
+
+    assertThat(restore(archive))
+        .contains("index 2000000070: 206 keys, hash ab009ba2e9675f41893c89bccaeae847")
+        .contains("cluster f0ace1f1fa4593858d4ac44027d48da9");
+    assertThat(state(false, note -> {}).level()).isEqualTo(5);
   }
 
   private void assertRestoredAtLevel4() throws IOException {
