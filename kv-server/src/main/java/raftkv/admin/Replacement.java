@@ -45,8 +45,16 @@ final class Replacement implements AutoCloseable {
   private static final String ASIDE = "replaced-";
   private static final String LOCK = "lock";
 
-  /** Three lines: a digest of the command, one of the files that it wrote, and its result. */
+  /** A digest of the command, one of the files that it wrote, and its {@link Result}, as lines. */
   private static final String RECEIPT = "restored";
+
+  /**
+   * What a command has done.
+   *
+   * @param text as it was printed
+   * @param source identifies the state that was read; empty for none, and from release 1.4.0
+   */
+  record Result(String text, String source) {}
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
@@ -77,9 +85,12 @@ final class Replacement implements AutoCloseable {
   }
 
   /** The result of this very command, if it was the last to succeed here; else null. */
-  @Nullable String earlierResult(List<String> command) throws IOException {
+  @Nullable Result earlierResult(List<String> command) throws IOException {
     List<String> lines = receipt();
-    return lines.size() == 3 && lines.get(0).equals(digest(command)) ? lines.get(2) : null;
+    if (lines.size() < 3 || !lines.get(0).equals(digest(command))) {
+      return null;
+    }
+    return new Result(lines.get(2), lines.size() > 3 ? lines.get(3) : "");
   }
 
   /**
@@ -119,10 +130,10 @@ final class Replacement implements AutoCloseable {
   }
 
   /** Puts the staged files in place of the old ones. Without any, only the receipt remains. */
-  void commit(List<String> command, String result) throws IOException {
+  void commit(List<String> command, Result result) throws IOException {
     Path node = stage();
     Files.deleteIfExists(node.resolve(LOCK));
-    List<String> receipt = List.of(digest(command), digest(node), result);
+    List<String> receipt = List.of(digest(command), digest(node), result.text(), result.source());
     Files.write(
         node.resolve(RECEIPT), receipt, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
     for (Path file : contents(node)) {

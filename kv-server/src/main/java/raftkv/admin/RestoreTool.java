@@ -2,13 +2,17 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import raftkv.admin.Replacement.Result;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.bucket.BucketUrl;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.monitoring.health.BackupStatus;
@@ -67,7 +71,8 @@ final class RestoreTool {
           out.println(
               options.isStaged()
                   ? replace(options, arguments, nowMillis)
-                  : restore(RestoreRequest.of(options, nowMillis), options, nowMillis));
+                  : restore(RestoreRequest.of(options, nowMillis), options, nowMillis, null)
+                      .text());
           return ExitCode.CLEAN;
         });
   }
@@ -82,27 +87,48 @@ final class RestoreTool {
     try (Replacement replacement =
         new Replacement(directory, disks.apply(directory), self, nowMillis, this::note)) {
       replacement.recover();
-      String result = replacement.earlierResult(command);
-      if (result != null && !replacement.hasNodeRun()) {
-        note("this command has already succeeded, and changes nothing");
-        return result;
-      }
+      Result earlier = replacement.earlierResult(command);
+      boolean isRepetition = earlier != null && !replacement.hasNodeRun();
       // Success would be wrong too: months later, the same words mean newer data.
       ToolArguments.check(
-          result == null || options.again,
+          earlier == null || isRepetition || options.again,
           "this command has already succeeded, and the node has run since. If this is a new"
               + (" restore, add " + RestoreRequest.AGAIN + "; otherwise, just start the node"));
+      Result repeated = isRepetition ? earlier : null;
+      Result result;
       if (request == null) {
-        result = "node " + self + " is empty, and joins the restored node when it starts";
+        result =
+            new Result(
+                "node " + self + " is empty, and joins the restored node when it starts", "");
+      } else if (repeated != null && hasReplacedSource(options, directory)) {
+        result = repeated;
       } else {
         ToolArguments.check(
-            options.replace || !replacement.hasOldFiles(),
+            options.replace || isRepetition || !replacement.hasOldFiles(),
             directory + " is not empty: to set its data aside, add " + RestoreRequest.REPLACE);
-        result = restore(request.into(replacement.stage()), options, nowMillis);
+        result = restore(request.into(replacement.stage()), options, nowMillis, repeated);
       }
-      replacement.commit(command, result);
-      return result;
+      if (result.equals(repeated)) {
+        note("this command has already succeeded, and changes nothing");
+      } else {
+        replacement.commit(command, result);
+      }
+      return result.text();
     }
+  }
+
+  /** Whether the source was the data directory, or a file that has been moved aside with it. */
+  private static boolean hasReplacedSource(RestoreRequest.Options options, Path directory)
+      throws IOException, ToolArguments.Wrong {
+    String word = options.sources.get(0);
+    if (BucketUrl.isUrl(word)) {
+      return false;
+    }
+    Path existing = ToolArguments.path(word).toAbsolutePath();
+    while (!Files.exists(existing) && existing.getParent() != null) {
+      existing = existing.getParent();
+    }
+    return Files.isSameFile(existing, directory);
   }
 
   /** The new cluster must then warn until an archiver follows it. */
@@ -112,8 +138,16 @@ final class RestoreTool {
             && new BackupStatusFile(request.source(), this::note).read().archive().index() != 0);
   }
 
-  /** Returns the result. */
-  private String restore(RestoreRequest typed, RestoreRequest.Options options, long nowMillis)
+  /**
+   * Reads the source, and writes the directory unless that would change nothing.
+   *
+   * @param repeated the result of the same command, on which no node has run; else null
+   */
+  private Result restore(
+      RestoreRequest typed,
+      RestoreRequest.Options options,
+      long nowMillis,
+      @Nullable Result repeated)
       throws IOException, ToolArguments.Wrong {
     RestoreTarget.check(typed);
     String word = options.sources.get(0);
@@ -121,33 +155,54 @@ final class RestoreTool {
         typed.reading(downloads.resolve(word, typed.archive(), typed.defaultScratch(), progress));
     try (downloads;
         RestoreSource source = RestoreSource.read(found, progress, this::note)) {
-      UsedIndexes used = new UsedIndexes(found, source, downloads.copy());
-      RestoreRequest request = used.withSafeGap(this::note);
-      progress.begin("checking values", 0);
-      RestoreSelection selection =
-          new RestoreSelection(source, request.flags().keepLeases(), this::note);
-      Membership members = beginAnew(request, source, selection, this::note);
-      KvStateMachine machine = source.machine();
-      String result =
-          ("restored the state at index " + source.last().index())
-              + (": " + machine.summary() + ", hash " + machine.hash())
-              + ("; node " + request.self() + " of cluster " + members.clusterId())
-              + (" goes on at index " + machine.appliedIndex());
-      String record = Instant.ofEpochMilli(nowMillis) + " " + word + ": " + result;
-      used.record(machine.appliedIndex(), record, options.gap != null, this::note);
-      try (RestoreTarget target = RestoreTarget.create(request, members.clusterId(), disks)) {
-        atExit.accept(target::cancel);
-        target.write(source, selection, progress);
+      String state = source.last() + " " + source.endIndex() + " " + source.hash();
+      if (repeated != null) {
+        if (repeated.source().equals(state)) {
+          return repeated;
+        }
+        ToolArguments.check(
+            found.members().size() == 1,
+            "the source may have changed since this command restored it, and the other members"
+                + " must have the same data. To take its present data, restore all members with"
+                + (" another --cluster and "
+                    + RestoreRequest.REPLACE
+                    + "; otherwise, just start the node"));
+        note("replacing the earlier result of this command with the source's present data");
       }
-      if (wasArchived(source, request)) {
-        new BackupStatusFile(request.directory(), this::note)
-            .write(BackupStatus.restored(source.endIndex(), nowMillis));
-      }
-      source.report().forEach(this::note);
-      reportSharedOptions(source, request, typed);
-      reportUsers(machine.auth(), members);
-      return result;
+      return new Result(write(found, source, options, nowMillis), state);
     }
+  }
+
+  /** Returns the result. */
+  private String write(
+      RestoreRequest found, RestoreSource source, RestoreRequest.Options options, long nowMillis)
+      throws IOException, ToolArguments.Wrong {
+    UsedIndexes used = new UsedIndexes(found, source, downloads.copy());
+    RestoreRequest request = used.withSafeGap(this::note);
+    progress.begin("checking values", 0);
+    RestoreSelection selection =
+        new RestoreSelection(source, request.flags().keepLeases(), this::note);
+    Membership members = beginAnew(request, source, selection, this::note);
+    KvStateMachine machine = source.machine();
+    String result =
+        ("restored the state at index " + source.last().index())
+            + (": " + machine.summary() + ", hash " + machine.hash())
+            + ("; node " + request.self() + " of cluster " + members.clusterId())
+            + (" goes on at index " + machine.appliedIndex());
+    String record = Instant.ofEpochMilli(nowMillis) + " " + options.sources.get(0) + ": " + result;
+    used.record(machine.appliedIndex(), record, options.gap != null, this::note);
+    try (RestoreTarget target = RestoreTarget.create(request, members.clusterId(), disks)) {
+      atExit.accept(target::cancel);
+      target.write(source, selection, progress);
+    }
+    if (wasArchived(source, request)) {
+      new BackupStatusFile(request.directory(), this::note)
+          .write(BackupStatus.restored(source.endIndex(), nowMillis));
+    }
+    source.report().forEach(this::note);
+    reportSharedOptions(source, request, found);
+    reportUsers(machine.auth(), members);
+    return result;
   }
 
   /**

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.errors.ExitCode.CLEAN;
 import static raftkv.errors.ExitCode.DAMAGED;
 import static raftkv.errors.ExitCode.IDENTITY;
+import static raftkv.errors.ExitCode.UNAVAILABLE;
 import static raftkv.errors.ExitCode.USAGE;
 
 import java.io.IOException;
@@ -110,6 +111,56 @@ final class ReplacementTest extends ArchiveFixture {
     assertThat(setAside()).hasSize(1);
   }
 
+  @Test
+  void aRehearsalIsReplacedByNewerDataAndSurvivesALostSource() throws IOException {
+    String rehearsal = run(archive).cluster();
+    old.put("c", "3");
+    old.archiveLog(archive);
+
+    String real = run(archive, "--again").cluster();
+
+    assertThat(real).isNotEqualTo(rehearsal);
+    assertThat(entriesOf(ToolRun.stateOf(directory))).isEqualTo(entriesOf(old.machine));
+
+    Path away = Files.move(archive, temporary.resolve("away"));
+    assertThat(run(archive).expect(UNAVAILABLE).err()).contains("does not exist");
+    Files.move(away, archive);
+    assertThat(run(archive).cluster()).isEqualTo(real);
+    assertThat(setAside()).hasSize(1);
+  }
+
+  @Test
+  void oneOfSeveralMembersDoesNotTakeNewerDataAlone() throws IOException {
+    Object[] command = {archive, "--members=1,2,3", "--cluster=first"};
+    String first = run(command).cluster();
+    assertThat(run(command).cluster()).isEqualTo(first);
+    old.put("c", "3");
+    old.archiveLog(archive);
+
+    assertThat(run(command).expect(USAGE).err()).contains("another --cluster and --replace");
+    assertThat(ToolRun.stateOf(directory).keyCount()).isEqualTo(2);
+
+    run(archive, "--members=1,2,3", "--cluster=second", "--replace").expect(CLEAN);
+    assertThat(ToolRun.stateOf(directory).keyCount()).isEqualTo(3);
+  }
+
+  @Test
+  void aReceiptWithoutItsSourceIsNotTakenForTheNewestData() throws IOException {
+    String first = run(archive).cluster();
+    Path receipt = directory.resolve("restored");
+    Files.write(receipt, Files.readAllLines(receipt).subList(0, 3));
+
+    assertThat(run(archive).cluster()).isNotEqualTo(first);
+  }
+
+  @Test
+  void aSourceThatWasMovedAsideIsNotReadAgain() throws IOException {
+    Path backup = old.backUpTo(directory.resolve("copy.snap"));
+    String first = run(backup, "--replace").cluster();
+
+    assertThat(run(backup, "--replace").cluster()).isEqualTo(first);
+  }
+
   /** Rebuilds the directory as it is after each move, from a restore that has ended. */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 3, 4, 5})
@@ -145,8 +196,10 @@ final class ReplacementTest extends ArchiveFixture {
   void aSurvivorIsRestoredInItsOwnDirectory() throws IOException {
     String first = run(archive).cluster();
 
-    assertThat(run(directory, "--uncommitted", "--replace").cluster()).isNotEqualTo(first);
+    String second = run(directory, "--uncommitted", "--replace").cluster();
 
+    assertThat(second).isNotEqualTo(first);
+    assertThat(run(directory, "--uncommitted", "--replace").cluster()).isEqualTo(second);
     assertThat(ToolRun.stateOf(directory).keyCount()).isEqualTo(2);
   }
 
