@@ -15,6 +15,8 @@ import java.util.TreeMap;
  */
 public record Refusal(
     Reason reason, Fate fate, String sentence, String field, Map<String, String> details) {
+  private static final String DISK_ADVICE =
+      "remove other files from the volumes, enlarge them, or delete keys";
 
   /**
    * Whether a write took effect. Considers all copies of the write that the answering node has
@@ -158,13 +160,21 @@ public record Refusal(
     return notApplied(Reason.OVERLOADED, "capacity limit reached: " + limit).with("limit", limit);
   }
 
-  /**
-   * No majority has free disk space, or this leader has none and no other member could take over.
-   */
+  /** No majority has free disk space, although the leader has. */
   public static Refusal diskFull() {
-    return notApplied(
-        Reason.DISK_FULL,
-        "the disks are full: delete keys; if deletes keep failing too, enlarge the volumes");
+    return diskFull("the disks are full: " + DISK_ADVICE);
+  }
+
+  /** The leader's disk is full, and no other member could take over. Sizes are formatted. */
+  public static Refusal diskFull(int node, String free, String needed) {
+    return diskFull(
+        ("the disks are full: node " + node + " has " + free + " free and needs " + needed)
+            + ("; " + DISK_ADVICE));
+  }
+
+  /** With the message that a leader has sent. */
+  public static Refusal diskFull(String message) {
+    return notApplied(Reason.DISK_FULL, message);
   }
 
   /** The data has reached the limit that the leader's heap sets. Waiting does not help. */

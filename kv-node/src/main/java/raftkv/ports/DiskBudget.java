@@ -59,21 +59,28 @@ public record DiskBudget(
   /** The margin takes at most this part of a volume. */
   private static final long VOLUME_PARTS = 4;
 
+  /** The margin of an empty store, which is that of the smallest supported volume. */
+  private static final long MIN_MARGIN_SEGMENTS = 4;
+
   /** A disk may report an unlimited size, which must not overflow. */
   public DiskBudget {
     freeBytes = Math.min(freeBytes, Long.MAX_VALUE / 16);
   }
 
   /**
-   * The most that the files can grow without a put, but at most a quarter of the volume. Deletes
-   * add to the sessions and to the history, and those are in two checkpoints at once.
+   * The most that the files can grow without a put. Deletes add to the sessions and to the history,
+   * and those are in two checkpoints at once. That worst case takes at most a quarter of the
+   * volume, and is not charged to a small store: the margin grows with the data.
    *
+   * @param dataBytes the size of the next checkpoint, and of the values on disk that are in use
    * @param sessionBytes the most that the cluster's limits let sessions take in a checkpoint
    */
-  public static long margin(long volumeBytes, long sessionBytes, long segmentBytes) {
+  public static long margin(
+      long volumeBytes, long dataBytes, long sessionBytes, long segmentBytes) {
     long inCheckpoint = sessionBytes + MIN_HISTORY_SEGMENTS * segmentBytes;
     long beside = (LOG_FILE_SEGMENTS + WORKING_SEGMENTS + IN_FLIGHT_SEGMENTS) * segmentBytes;
-    return Math.min(2 * inCheckpoint + beside, volumeBytes / VOLUME_PARTS);
+    long worstCase = Math.min(2 * inCheckpoint + beside, volumeBytes / VOLUME_PARTS);
+    return Math.min(worstCase, MIN_MARGIN_SEGMENTS * segmentBytes + dataBytes);
   }
 
   /** The budget after the state has grown. */
@@ -103,7 +110,12 @@ public record DiskBudget(
 
   /** Whether the disk is full, or one more segment would make it so. */
   public boolean isShort() {
-    return unreservedBytes() < SHORT_SEGMENTS * segmentBytes;
+    return freeBytes < neededBytes();
+  }
+
+  /** The free space with which a full disk certainly accepts puts again. */
+  public long neededBytes() {
+    return reservedBytes() + SHORT_SEGMENTS * segmentBytes;
   }
 
   /** Whether the WAL may prepare a segment. It may use the margin. */

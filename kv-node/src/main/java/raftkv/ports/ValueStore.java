@@ -57,9 +57,10 @@ public interface ValueStore {
   /**
    * Sets the size of the next checkpoint, for which disk space is reserved (safety rule 12.8).
    *
+   * @param valueBytes see {@link StateMachine#storedValueBytes}
    * @param maxSessionBytes see {@link StateMachine#maxSessionBytes}
    */
-  void reserve(long checkpointBytes, long maxSessionBytes);
+  void reserve(long checkpointBytes, long valueBytes, long maxSessionBytes);
 
   /** The disk's budget. Its free space is up to a second old. */
   DiskBudget budget();

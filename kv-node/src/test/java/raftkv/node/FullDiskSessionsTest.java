@@ -88,7 +88,7 @@ final class FullDiskSessionsTest extends SmallDisks {
 
     cluster.pass(30_000);
 
-    assertThat(write(put(0, VALUE))).isEqualTo(Refusal.diskFull());
+    assertThat(write(put(0, VALUE)).reason()).isEqualTo(Refusal.Reason.DISK_FULL);
     assertThat(apply(new Delete(windowed(0, 1), key(0))).deduplicated()).isTrue();
     assertThat(apply(new Cancel(windowed(0, 2)))).isInstanceOf(Cancel.Done.class);
   }

@@ -24,6 +24,19 @@ import raftkv.state.model.TxnStep;
 @Tag("long")
 final class FullDiskTest extends SmallDisks {
   @Test
+  void anEmptyStoreNeedsLittleOfALargeVolumeAndSaysHowMuch() {
+    start(512);
+    node.disk.freeSpace(40L * FILE);
+    cluster.pass(3_000);
+    assertThat(write(put(0, SMALL))).isNull();
+
+    node.disk.freeSpace(3L * FILE);
+    cluster.pass(3_000);
+    assertThat(write(put(1, SMALL)).sentence())
+        .startsWith("the disks are full: node 1 has 0.2 MB free and needs 0.4 MB;");
+  }
+
+  @Test
   void anEmptiedStoreOfSmallValuesAcceptsWritesForGood() {
     start(16);
     fill(SMALL);
@@ -204,7 +217,7 @@ final class FullDiskTest extends SmallDisks {
 
     cluster.pass(120_000);
 
-    assertThat(write(put(0, LARGE))).isEqualTo(Refusal.diskFull());
+    assertThat(write(put(0, LARGE)).reason()).isEqualTo(Refusal.Reason.DISK_FULL);
     assertThat(node.probe.taken - checkpoints).isLessThanOrEqualTo(2);
     assertThat(copiedBytes()).isEqualTo(copied).isLessThan((long) keys * LARGE);
   }

@@ -110,8 +110,8 @@ class LogOnDiskTest {
     cluster.running().forEach(node -> node.rejectSnapshots());
     fillTheDisk(cluster);
     cluster.pass(30_000);
-    assertThat(cluster.await(leaderOf(cluster).write("x=1")))
-        .isEqualTo(Outcome.refused(Refusal.diskFull()));
+    assertThat(cluster.await(leaderOf(cluster).write("x=1")).refusal().reason())
+        .isEqualTo(Refusal.Reason.DISK_FULL);
 
     cluster.running().forEach(node -> node.acceptSnapshots());
     cluster.pass(12_000);
@@ -175,7 +175,7 @@ class LogOnDiskTest {
       outcome = cluster.await(leaderOf(cluster).write("k" + i % 10 + "=" + i));
       cluster.pass(25);
     }
-    assertThat(outcome).isEqualTo(Outcome.refused(Refusal.diskFull()));
+    assertThat(outcome.refusal().reason()).isEqualTo(Refusal.Reason.DISK_FULL);
   }
 
   /** Leadership can move at any time, because each leader looks for a node with more space. */

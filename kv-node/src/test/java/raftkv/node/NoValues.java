@@ -64,7 +64,7 @@ public final class NoValues implements ValueStore {
   public void enable() {}
 
   @Override
-  public void reserve(long checkpointBytes, long maxSessionBytes) {}
+  public void reserve(long checkpointBytes, long valueBytes, long maxSessionBytes) {}
 
   @Override
   public DiskBudget budget() {

@@ -82,7 +82,7 @@ abstract class SmallDisks {
 
   private boolean add(int valueBytes) {
     Refusal refusal = write(put(keys, valueBytes));
-    assertThat(refusal).isIn(null, Refusal.diskFull());
+    assertThat(refusal == null ? null : refusal.reason()).isIn(null, Refusal.Reason.DISK_FULL);
     keys += refusal == null ? 1 : 0;
     return refusal == null;
   }

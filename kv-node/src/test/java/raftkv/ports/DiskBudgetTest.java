@@ -31,7 +31,13 @@ final class DiskBudgetTest {
   @ParameterizedTest
   @CsvSource({"256, 64", "1024, 256", "2896, 724", "4096, 724", "1000000, 724"})
   void theMarginIsAtMostAQuarterOfTheVolume(long volume, long margin) {
-    assertThat(DiskBudget.margin(volume, 210, 16)).isEqualTo(margin);
+    assertThat(DiskBudget.margin(volume, 1_000, 210, 16)).isEqualTo(margin);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 64", "100, 164", "659, 723", "660, 724", "5000, 724"})
+  void theMarginGrowsWithTheData(long data, long margin) {
+    assertThat(DiskBudget.margin(8_192, data, 210, 16)).isEqualTo(margin);
   }
 
   @ParameterizedTest

@@ -34,7 +34,7 @@ final class SpaceForCheckpointsTest {
     }
     node.dropHistory();
     node.checkpoint();
-    node.values.reserve(node.machine.checkpointBytes(), node.machine.maxSessionBytes());
+    node.values.reserve(node.machine.checkpointBytes(), 0, node.machine.maxSessionBytes());
   }
 
   /** Two threads take space at once, and the segment has not taken its share yet. */

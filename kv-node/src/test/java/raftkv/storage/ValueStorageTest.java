@@ -333,7 +333,7 @@ final class ValueStorageTest {
     fill(node, 10);
     assertThat(node.node.wal.room(0)).isEqualTo(LogCapacity.FREE);
 
-    node.values.reserve(1 << 20, 1 << 20);
+    node.values.reserve(1 << 20, 0, 1 << 20);
     for (int i = 0; i < 20 && node.node.wal.room(0) == LogCapacity.FREE; i++) {
       node.put(i, VALUE_BYTES);
     }

@@ -114,7 +114,7 @@ final class ForwardCodec {
       case NOT_APPLIED_REASON_DISK_FULL ->
           refused.getName().equals(Refusal.Reason.STORE_FULL.name())
               ? Refusal.storeFull()
-              : Refusal.diskFull();
+              : Refusal.diskFull(refused.getDetail());
       case NOT_APPLIED_REASON_LEVEL_TOO_LOW -> Refusal.levelTooLow();
       case NOT_APPLIED_REASON_NOT_READY, NOT_APPLIED_REASON_UNSPECIFIED, UNRECOGNIZED ->
           Refusal.notReady(refused.getDetail());

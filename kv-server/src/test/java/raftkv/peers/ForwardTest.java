@@ -72,6 +72,7 @@ class ForwardTest {
             new KvAnswer.LimitExceeded(SizeLimit.KEY, 2_000, 1_024).refusal(),
             new Rejection(Rejection.Reason.TOO_MANY_OPERATIONS, 128).answer(0).refusal(),
             Refusal.diskFull(),
+            Refusal.diskFull(2, "1.0 MB", "2.0 MB"),
             Refusal.storeFull(),
             Refusal.tooLarge(9, 8),
             Refusal.unknown(Refusal.Cause.LINK_LOST, true));

@@ -56,7 +56,7 @@ final class DiskMarginTest {
             + segmentsAndPacking
             + inFlight;
 
-    long margin = DiskBudget.margin(4_096 * MIB, sessions.maxSizeBytes(), segment);
+    long margin = DiskBudget.margin(4_096 * MIB, 664 * MIB, sessions.maxSizeBytes(), segment);
 
     assertThat(sessions.maxSizeBytes()).isEqualTo(sessionBytes);
     assertThat(margin).isBetween(sum, sum + 2 * segment);

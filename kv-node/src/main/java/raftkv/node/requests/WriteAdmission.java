@@ -8,6 +8,8 @@ import raftkv.errors.Shortage;
 import raftkv.node.limits.StoreCapacity;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.TextFormat;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.StateMachine;
 
@@ -89,9 +91,16 @@ final class WriteAdmission {
    */
   Refusal shortage() {
     Shortage shortage = ports.log().shortage();
-    return shortage == null || shortage == Shortage.ROOM
-        ? Refusal.diskFull()
-        : Refusal.overloaded("a node's files: " + shortage.condition());
+    if (shortage != null && shortage != Shortage.ROOM) {
+      return Refusal.overloaded("a node's files: " + shortage.condition());
+    }
+    DiskBudget disk = ports.values().budget();
+    return disk.isShort()
+        ? Refusal.diskFull(
+            context.self().value(),
+            TextFormat.bytes(disk.freeBytes()),
+            TextFormat.bytes(disk.neededBytes()))
+        : Refusal.diskFull();
   }
 
   /** During a known shortage the core decides, because other nodes may have space. */

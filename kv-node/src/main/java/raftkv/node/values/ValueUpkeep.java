@@ -6,6 +6,7 @@ import raftkv.node.turn.NodePorts;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
+import raftkv.ports.StateMachine;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
 
@@ -52,7 +53,10 @@ final class ValueUpkeep {
       ports.values().enable();
     }
     if (isReplayed()) {
-      ports.values().reserve(ports.machine().checkpointBytes(), ports.machine().maxSessionBytes());
+      StateMachine state = ports.machine();
+      ports
+          .values()
+          .reserve(state.checkpointBytes(), state.storedValueBytes(), state.maxSessionBytes());
     }
     for (int i = 0; i < EVICTIONS_PER_TURN; i++) {
       ValueHandle stored = ports.values().pollStored();

@@ -103,8 +103,8 @@ public final class FileValueStore implements ValueStore {
   }
 
   @Override
-  public void reserve(long checkpointBytes, long maxSessionBytes) {
-    files.space().setCheckpointBytes(checkpointBytes, maxSessionBytes);
+  public void reserve(long checkpointBytes, long valueBytes, long maxSessionBytes) {
+    files.space().setCheckpointBytes(checkpointBytes, valueBytes, maxSessionBytes);
   }
 
   @Override

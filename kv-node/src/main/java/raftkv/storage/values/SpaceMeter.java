@@ -13,6 +13,7 @@ public final class SpaceMeter {
   private volatile long lastFreeBytes = Long.MAX_VALUE;
   private volatile long volumeBytes;
   private volatile long checkpointBytes = UNKNOWN;
+  private volatile long valueBytes;
   private volatile long maxSessionBytes;
   private volatile long storedBytes;
   private volatile long segmentBytes;
@@ -46,7 +47,7 @@ public final class SpaceMeter {
 
   private DiskBudget budget(long freeBytes) {
     long next = knowsState() ? checkpointBytes : storedBytes;
-    long margin = DiskBudget.margin(volumeBytes, maxSessionBytes, segmentBytes);
+    long margin = DiskBudget.margin(volumeBytes, next + valueBytes, maxSessionBytes, segmentBytes);
     return new DiskBudget(freeBytes, margin, next, storedBytes, segmentBytes, fileBytes.getAsInt());
   }
 
@@ -55,7 +56,8 @@ public final class SpaceMeter {
     return checkpointBytes != UNKNOWN;
   }
 
-  public void setCheckpointBytes(long bytes, long maxSessionBytes) {
+  public void setCheckpointBytes(long bytes, long valueBytes, long maxSessionBytes) {
+    this.valueBytes = valueBytes;
     this.maxSessionBytes = maxSessionBytes;
     checkpointBytes = bytes;
   }

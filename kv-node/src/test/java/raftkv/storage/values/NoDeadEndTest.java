@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.DiskBudget;
 import raftkv.storage.values.ReclaimPolicy.Usage;
@@ -70,7 +71,9 @@ final class NoDeadEndTest {
       long values = files.stream().mapToLong(Usage::size).sum();
       long free = capacity - values - stored - (log.size() + spares) * FILE;
       assertThat(free).as(name).isNotNegative();
-      return new DiskBudget(free, DiskBudget.margin(capacity, 0, FILE), index, stored, FILE, FILE);
+      long live = Stream.concat(files.stream(), log.stream()).mapToLong(Usage::live).sum();
+      long margin = DiskBudget.margin(capacity, index + live, 0, FILE);
+      return new DiskBudget(free, margin, index, stored, FILE, FILE);
     }
 
     boolean put(long bytes, long largeBytes) {

@@ -79,18 +79,23 @@ final class SizingTableTest {
       long free = diskBytes - 2 * checkpoint - wal - valueFileBytes() - NODE_LOG_BYTES;
       KvStateMachine state = new KvStateMachine();
       long sessions = state.maxSessionBytes() + ModelLimits.withHistory(0).maxLargeAnswerBytes();
-      long margin = DiskBudget.margin(diskBytes, sessions, FILE_BYTES);
+      long margin =
+          DiskBudget.margin(diskBytes, checkpoint + liveValueBytes(), sessions, FILE_BYTES);
       DiskBudget budget =
           new DiskBudget(free, margin, checkpoint, checkpoint, FILE_BYTES, FILE_BYTES);
       return !budget.isTight() && budget.historyBytes() >= changes(heap) * oneUpdate().sizeBytes();
     }
 
+    private long liveValueBytes() {
+      return valueBytes < LogStore.LOCATED_BYTES ? 0 : (keys + changes(heap)) * valueBytes;
+    }
+
     /** The size at which the node reclaims space without waiting for the next checkpoint. */
     private long valueFileBytes() {
-      if (valueBytes < LogStore.LOCATED_BYTES) {
+      long live = liveValueBytes();
+      if (live == 0) {
         return 0;
       }
-      long live = (keys + changes(heap)) * valueBytes;
       DiskBudget ample = new DiskBudget(Long.MAX_VALUE, 0, 0, 0, FILE_BYTES, FILE_BYTES);
       long size = live;
       while (!ReclaimPolicy.hasExcess(ample, size, live, false)) {

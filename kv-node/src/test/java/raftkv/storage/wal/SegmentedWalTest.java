@@ -437,7 +437,7 @@ final class SegmentedWalTest {
   @Test
   void countsQueuedWritesAsUsedSpace() {
     node.run();
-    node.directory.values().space().setCheckpointBytes(0, 0);
+    node.directory.values().space().setCheckpointBytes(0, 0, 0);
     long reserve = node.directory.values().space().last().reservedBytes();
     disk.freeSpace(reserve + CONFIG.segmentSizeBytes());
     node.appendAndRun(write(1, term(1), entries(1, 21, 1, 3000), 0));
