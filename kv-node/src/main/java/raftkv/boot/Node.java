@@ -14,6 +14,7 @@ import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.AdvisoryStore;
+import raftkv.ports.ClientListener;
 import raftkv.ports.EventLoop;
 import raftkv.ports.FenceStore;
 import raftkv.ports.LogFragments;
@@ -161,20 +162,27 @@ public final class Node {
         platform::warn);
   }
 
-  /** Begins to take part in the cluster. Called once, on any thread. */
-  public void start() {
+  /**
+   * Begins to take part in the cluster. Called once, on any thread.
+   *
+   * @param clientPort null if the node has none
+   */
+  public void start(@Nullable ClientListener clientPort) {
     recordClusterId.run();
-    runtime.start();
+    runtime.start(clientPort);
   }
 
-  /** Hands over leadership and finishes the open requests, then calls back on the loop. */
-  public void stop(Runnable drained) {
-    runtime.stop(drained);
+  /**
+   * Turns unready, and hands over leadership. The node serves until {@link #onClientsLeft}, but for
+   * at most {@link ClientListener#DRAIN_NANOS}. Then it calls back on the loop.
+   */
+  public void drain(Runnable stopped) {
+    runtime.drain(stopped);
   }
 
-  /** The same, but also calls back when the clients should be sent to other nodes. */
-  public void stop(Runnable dismissClients, Runnable drained) {
-    runtime.stop(dismissClients, drained);
+  /** Lets a draining node end, once its open writes are decided. */
+  public void onClientsLeft() {
+    runtime.onClientsLeft();
   }
 
   /** The disk's failure during the stop, or null. */

@@ -18,6 +18,7 @@ import raftkv.node.integrity.ReplicaCheck;
 import raftkv.node.leases.Leases;
 import raftkv.node.limits.LimitMonitor;
 import raftkv.node.members.Members;
+import raftkv.node.readiness.Readiness;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.AfterTurn;
@@ -30,6 +31,7 @@ import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.Patience;
 import raftkv.node.turn.TurnClock;
 import raftkv.node.values.Values;
+import raftkv.ports.ClientListener;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
 import raftkv.ports.PeerMessage;
@@ -75,6 +77,7 @@ public final class RaftRuntime {
   private final Patience patience;
   private final CommitAnnouncer announcer;
   private final DiskWatch diskWatch;
+  private final Readiness readiness;
   private final CapacityWatch capacityWatch;
   private final ReplicaCheck replicas;
   private final Snapshots snapshots;
@@ -118,6 +121,7 @@ public final class RaftRuntime {
     this.patience = new Patience(context, inbox);
     this.announcer = new CommitAnnouncer(context);
     this.diskWatch = new DiskWatch(context, patience);
+    this.readiness = new Readiness(context, ports.machine(), routers.reads, diskWatch);
     this.capacityWatch = new CapacityWatch(context, ports.log());
     this.replicas = new ReplicaCheck(context, ports, ring, inbox, this::onDiverged);
     this.snapshots = new Snapshots(context, ports, inbox, replicas, routers);
@@ -140,19 +144,20 @@ public final class RaftRuntime {
 
   private StatusReport statusReport() {
     StatusReport.Monitors monitors =
-        new StatusReport.Monitors(diskWatch, turnClock, limits, values);
+        new StatusReport.Monitors(readiness, diskWatch, turnClock, limits, values);
     return new StatusReport(context, ports, monitors, snapshots, level, notices.leaders, members);
   }
 
   /** Starts the links and the first turn. Called once, on any thread. */
-  public void start() {
-    loop.execute(this::begin);
+  public void start(@Nullable ClientListener clientPort) {
+    loop.execute(() -> begin(clientPort));
   }
 
-  private void begin() {
+  private void begin(@Nullable ClientListener clientPort) {
     context.tick(loop.nowNanos());
     context.updateAbilities();
     context.lag.start();
+    readiness.start(clientPort);
     replicas.start();
     snapshots.start();
     notices.start();
@@ -171,30 +176,25 @@ public final class RaftRuntime {
   }
 
   /**
-   * Stops the node within about a second. Hands leadership over and waits until open writes are
-   * decided. After that the node does nothing more, and the log store may be closed. Can be called
-   * from any thread.
+   * Begins the {@link StopSequence}. After it the node does nothing more, and the log store may be
+   * closed. Can be called from any thread.
    *
    * @param stopped called once, on the loop
    */
-  public void stop(Runnable stopped) {
-    beginStop(() -> stopping.begin(stopped));
+  public void drain(Runnable stopped) {
+    beforeNextTurn(() -> stopping.begin(stopped));
   }
 
-  /**
-   * Stops a node that has clients.
-   *
-   * @param dismissClients called once, on the loop, when the clients should go to other nodes
-   */
-  public void stop(Runnable dismissClients, Runnable stopped) {
-    beginStop(() -> stopping.begin(dismissClients, stopped));
+  /** Lets a draining node end. Can be called from any thread. */
+  public void onClientsLeft() {
+    beforeNextTurn(stopping::onClientsLeft);
   }
 
-  private void beginStop(Runnable begin) {
+  private void beforeNextTurn(Runnable task) {
     loop.execute(
         () -> {
           context.tick(loop.nowNanos());
-          begin.run();
+          task.run();
           inbox.wake();
         });
   }
@@ -316,7 +316,7 @@ public final class RaftRuntime {
   private void checkParts() {
     members.checkStanding();
     partial.check(persistedTicket);
-    context.lag.check(ports.machine().appliedIndex());
+    readiness.check();
     routers.reads.releaseHeld();
     routers.checkLeadership();
     leases.check();
@@ -418,6 +418,7 @@ public final class RaftRuntime {
 
   private void onMessage(NodeId peer, PeerMessage message) {
     if (message instanceof PeerMessage.Core core) {
+      readiness.onMessage(peer, core);
       step(peer, core.envelope());
     } else if (message instanceof PeerMessage.Digest digest) {
       replicas.onStatement(peer, digest.index(), digest.hash());
@@ -465,7 +466,7 @@ public final class RaftRuntime {
     }
     updateLinks(ready);
     for (Envelope envelope : ready.messages()) {
-      ports.transport().send(envelope.to(), new PeerMessage.Core(envelope));
+      ports.transport().send(envelope.to(), readiness.withStatement(envelope));
     }
     for (Notice notice : ready.notices()) {
       notices.write(notice);

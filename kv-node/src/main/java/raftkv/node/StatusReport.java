@@ -10,6 +10,7 @@ import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.limits.LimitMonitor;
 import raftkv.node.members.Members;
+import raftkv.node.readiness.Readiness;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
@@ -33,7 +34,8 @@ final class StatusReport {
   private final long startedNanos;
 
   /** The parts that observe the node in each turn. */
-  record Monitors(DiskWatch disk, TurnClock turns, LimitMonitor limits, Values values) {}
+  record Monitors(
+      Readiness readiness, DiskWatch disk, TurnClock turns, LimitMonitor limits, Values values) {}
 
   StatusReport(
       NodeContext context,
@@ -59,12 +61,14 @@ final class StatusReport {
     long age = contact < 0 ? -1 : Math.max(0, nowNanos - contact);
     Fence fence = context.reportedFence();
     MemberList list = members.localView(view);
+    NodeStatus.Service service = monitors.readiness.status(nowNanos);
     return new NodeStatus(
         context.self(),
         view,
         ports.machine().hash(),
         level.heldBack(),
-        condition(view, age),
+        condition(view, age, service),
+        service,
         fence,
         age,
         leaders.status(),
@@ -99,7 +103,7 @@ final class StatusReport {
         context.doesLevelRise());
   }
 
-  private Condition condition(NodeView view, long contactAgeNanos) {
+  private Condition condition(NodeView view, long contactAgeNanos, NodeStatus.Service service) {
     Condition notReady = context.notReady();
     if (notReady != null) {
       return notReady;
@@ -121,21 +125,25 @@ final class StatusReport {
     }
     boolean inContact = contactAgeNanos >= 0 && contactAgeNanos <= view.longestTimeoutNanos();
     if (view.leader() != null && inContact) {
-      return conditionInContact();
+      return conditionInContact(service);
     }
     return context.lag.isCatchingUpAfterStart()
         ? NodeContext.CATCHING_UP
         : new Condition(view.leader() == null ? Kind.NO_LEADER : Kind.NO_CONTACT);
   }
 
-  private Condition conditionInContact() {
+  private Condition conditionInContact(NodeStatus.Service service) {
     Condition storage = storageCondition();
-    if (storage.isServing() && context.lag.isBehind()) {
+    if (service == NodeStatus.Service.READY || !storage.isServing() || storage.isShortage()) {
+      return storage;
+    }
+    if (service == NodeStatus.Service.CLOSED) {
+      return new Condition(Kind.PORT_CLOSED);
+    }
+    if (context.lag.holdsStaleReads() || context.lag.isBehind(ports.machine().appliedIndex())) {
       return NodeContext.CATCHING_UP;
     }
-    return storage.isHealthy() && context.awaitsReadIndex()
-        ? new Condition(Kind.RECOVERING)
-        : storage;
+    return new Condition(context.awaitsReadIndex() ? Kind.RECOVERING : Kind.READS_TIME_OUT);
   }
 
   private Condition storageCondition() {

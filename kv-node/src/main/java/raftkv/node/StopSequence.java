@@ -7,71 +7,47 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.turn.NodeContext;
+import raftkv.ports.ClientListener;
 import raftkv.raft.NodeId;
 import raftkv.raft.TransferResult;
 
 /**
- * Stops a node, for example after SIGTERM, so that open writes still get their answers. First hands
- * leadership to a peer that has the whole log, and tries the next peer after 100 ms. Then waits as
- * a follower until all proposed and forwarded writes are decided. Each phase takes at most 500 ms.
- * The times of the hand-over grow with the round trips and fsyncs, by up to 750 ms. Owned by the
- * loop.
+ * Stops a node, for example after SIGTERM, so that no call fails (ADR 125). Owned by the loop.
  *
- * <p>A server also has to send its clients away, and then closes its links. Each of these steps
- * runs cold code on all nodes. They are kept apart from the hand-over and from each other, so that
- * clients see three short pauses instead of a long one.
+ * <pre>
+ *   step        the node                                ends when
+ *   drain       is unready, and serves as before        its clients have left, or after 250 ms
+ *   hand over   if it leads, tries one successor        another node leads, or after 500 ms
+ *               every 100 ms
+ *   finish      serves, votes and appends               its clients have left, and its writes are
+ *                                                       decided or no leader can decide them
+ * </pre>
+ *
+ * <p>The times of the handover grow with the round trips and fsyncs. After {@link
+ * ClientListener#DRAIN_NANOS} the node ends in any step.
  */
 final class StopSequence {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
-  private static final long PHASE_NANOS = 500_000_000L;
+
+  /** Clients that leave first do not see the pause of the handover too. */
+  private static final long HAND_OVER_AFTER_NANOS = 250_000_000L;
+
+  private static final long HAND_OVER_NANOS = 500_000_000L;
   private static final long NEXT_TARGET_NANOS = 100_000_000L;
-
-  /** With both phases, this stays below the time after which a stopping server halts. */
-  private static final long MAX_TRANSFER_DELAY_NANOS = 750_000_000L;
-
-  /** The time in which a new leader answers the writes that have waited for it. */
-  private static final long SETTLE_NANOS = 100_000_000L;
-
-  /** Clients are sent away after this time even if no other node has taken over. */
-  private static final long MAX_DISMISS_DELAY_NANOS = 250_000_000L;
-
-  /** The time for requests that clients have sent before they knew that this node stops. */
-  private static final long LINGER_NANOS = 50_000_000L;
 
   private final NodeContext context;
   private final RequestRouters routers;
   private final List<Runnable> whenStopped = new ArrayList<>();
   private final List<NodeId> tried = new ArrayList<>();
-  private long phaseEndsNanos;
+  private long limitNanos;
+  private boolean haveClientsLeft;
+  private boolean isHandingOver;
+  private long handOverEndsNanos;
   private long transferDelayNanos;
-  private boolean draining;
-  private @Nullable Runnable dismissClients;
-  private long earliestEndNanos = Long.MIN_VALUE;
 
   StopSequence(NodeContext context, RequestRouters routers) {
     this.context = context;
     this.routers = routers;
-  }
-
-  /** Begins to stop, and says once when the clients should be sent to other nodes. */
-  void begin(Runnable dismiss, Runnable stopped) {
-    dismissClients = dismiss;
-    begin(stopped);
-    if (draining) {
-      dismiss();
-    } else {
-      context.deadlines.at(context.now() + MAX_DISMISS_DELAY_NANOS, this::dismiss);
-    }
-  }
-
-  private void dismiss() {
-    Runnable task = dismissClients;
-    if (task != null) {
-      dismissClients = null;
-      earliestEndNanos = context.now() + LINGER_NANOS;
-      context.deadlines.at(earliestEndNanos, () -> {});
-      task.run();
-    }
   }
 
   /** Begins to stop. A second call only adds its callback. */
@@ -81,22 +57,41 @@ final class StopSequence {
       return;
     }
     whenStopped.add(stopped);
-    if (context.isStopping()) {
+    if (context.isDraining()) {
+      return;
+    }
+    LOG.info("stopping node={} term={}", context.self(), context.raft.term());
+    context.drain();
+    limitNanos = context.now() + ClientListener.DRAIN_NANOS;
+    context.deadlines.at(limitNanos, () -> {});
+    if (context.raft.isLeader()) {
+      context.deadlines.at(context.now() + HAND_OVER_AFTER_NANOS, this::resign);
+    } else {
+      resign();
+    }
+  }
+
+  /** Called after {@link #begin}, when no client has a connection any more. */
+  void onClientsLeft() {
+    haveClientsLeft = true;
+    resign();
+  }
+
+  private void resign() {
+    if (context.isStopping() || context.isEnded()) {
       return;
     }
     context.stop();
     context.updateAbilities();
-    LOG.info("stopping node={} term={}", context.self(), context.raft.term());
     if (context.raft.isLeader() && context.members().voters().size() > 1) {
-      phaseEndsNanos = context.now() + PHASE_NANOS;
+      isHandingOver = true;
+      handOverEndsNanos = context.now() + HAND_OVER_NANOS;
       handOver();
-    } else {
-      drain();
     }
   }
 
   private void handOver() {
-    NodeId target = nextTarget();
+    NodeId target = context.raft.isLeader() ? nextTarget() : null;
     if (target != null) {
       tried.add(target);
       allowFor(context.raft.transferDelayNanos(target));
@@ -109,13 +104,14 @@ final class StopSequence {
 
   /** A second candidate would split the votes with one that is merely slow. */
   private void allowFor(long delayNanos) {
-    long longer = Math.max(0, Math.min(delayNanos, MAX_TRANSFER_DELAY_NANOS) - transferDelayNanos);
+    long longer = Math.max(0, delayNanos - transferDelayNanos);
     transferDelayNanos += longer;
-    phaseEndsNanos += longer;
+    handOverEndsNanos += longer;
+    context.deadlines.at(handOverEndsNanos, () -> {});
   }
 
   private void onNextTarget() {
-    if (!draining && context.raft.isLeader()) {
+    if (isHandingOver) {
       handOver();
     }
   }
@@ -134,41 +130,35 @@ final class StopSequence {
     return null;
   }
 
-  private void drain() {
-    draining = true;
-    phaseEndsNanos = context.now() + PHASE_NANOS;
-    context.deadlines.at(phaseEndsNanos, () -> {});
-  }
-
-  /** Continues with the next phase if possible. Called once a turn. */
+  /** Continues with the next step if possible. Called once a turn. */
   void check() {
-    if (!context.isStopping() || context.isEnded()) {
+    if (!context.isDraining() || context.isEnded()) {
       return;
     }
-    boolean over = context.now() >= phaseEndsNanos;
-    if (!draining) {
-      boolean handedOver = !context.raft.isLeader() && context.raft.leader() != null;
-      if (handedOver) {
-        LOG.info(
-            "leader {} is stopping (SIGTERM) and handed over to {} node={} term={}",
-            context.self(),
-            context.raft.leader(),
-            context.self(),
-            context.raft.term());
-      }
-      if (handedOver && dismissClients != null) {
-        context.deadlines.at(context.now() + SETTLE_NANOS, this::dismiss);
-      }
-      if (handedOver || over) {
-        drain();
-      }
-    } else if (over || (routers.writes.isIdle() && haveClientsLeft())) {
+    if (isHandingOver) {
+      checkHandOver();
+    }
+    if (haveClientsLeft
+        && !isHandingOver
+        && (routers.writes.isIdle() || !context.hasLeaderContact())) {
+      end();
+    } else if (context.now() >= limitNanos) {
+      LOG.warn("stopping with requests still in flight node={}", context.self());
       end();
     }
   }
 
-  private boolean haveClientsLeft() {
-    return dismissClients == null && context.now() >= earliestEndNanos;
+  private void checkHandOver() {
+    boolean isDone = !context.raft.isLeader() && context.raft.leader() != null;
+    if (isDone) {
+      LOG.info(
+          "leader {} is stopping (SIGTERM) and handed over to {} node={} term={}",
+          context.self(),
+          context.raft.leader(),
+          context.self(),
+          context.raft.term());
+    }
+    isHandingOver = !isDone && context.now() < handOverEndsNanos;
   }
 
   private void end() {

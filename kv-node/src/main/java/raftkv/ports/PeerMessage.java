@@ -8,8 +8,17 @@ import raftkv.values.ValueVersion;
 
 /** A message on the stream between two nodes. */
 public sealed interface PeerMessage {
-  /** A message of the Raft core. */
-  record Core(Envelope envelope) implements PeerMessage {}
+  /**
+   * A message of the Raft core.
+   *
+   * @param isVoterReady on an append or its reply: whether the sender knows a ready voter other
+   *     than the receiver (ADR 118)
+   */
+  record Core(Envelope envelope, boolean isVoterReady) implements PeerMessage {
+    public Core(Envelope envelope) {
+      this(envelope, false);
+    }
+  }
 
   /** "My state hash after this index is ...". The receiver compares it with its own. */
   record Digest(long index, StateHash hash) implements PeerMessage {}

@@ -33,6 +33,9 @@ public interface StreamControl {
    */
   void write(Bytes part, Runnable written);
 
-  /** Cancels the stream and frees its unsent data at once. Closing a call would queue behind it. */
+  /**
+   * Cancels the stream, frees its unsent data at once, and sends the client to a new connection.
+   * Closing a call would queue behind that data.
+   */
   void reset();
 }

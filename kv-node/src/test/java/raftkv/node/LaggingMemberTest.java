@@ -69,15 +69,16 @@ final class LaggingMemberTest extends MemberCluster {
   void aNodeThatFallsFarBehindIsNotReadyButStillServesStaleReads() {
     withhold(index -> true);
     write(node(1), put("new"));
-    pass(4_000);
+    pass(2_400);
     assertThat(condition()).isEmpty();
 
-    pass(2_000);
+    pass(700);
+    assertThat(node(3).status().isReady()).isFalse();
     assertThat(condition()).isEqualTo(CATCHING_UP);
     assertThat(await(read(node(3), STALE)).refusal()).isNull();
 
     withhold(index -> false);
-    eventually(() -> node(3).status().isServing());
+    eventually(() -> node(3).status().isReady());
     assertThat(node(3).value("new")).isEqualTo("new");
   }
 

@@ -154,7 +154,7 @@ final class LearnerTest extends MemberCluster {
     List<MemberProgress> seen = new ArrayList<>();
     while (joiner.status().role() != MemberRole.VOTER) {
       assertThat(seen).hasSizeLessThan(2_000);
-      assertThat(joiner.status().isServing() && joiner.machine.appliedIndex() == 0).isFalse();
+      assertThat(joiner.status().isReady() && joiner.machine.appliedIndex() == 0).isFalse();
       write(node(2), put("k" + seen.size()));
       seen.add(roles().size() == 4 ? member(4).progress() : MemberProgress.UNKNOWN);
     }

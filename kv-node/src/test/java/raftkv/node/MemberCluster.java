@@ -131,7 +131,7 @@ abstract class MemberCluster extends KvCluster {
   }
 
   KvNode awaitRole(KvNode node, MemberRole role) {
-    eventually(() -> node.status().role() == role && node.status().isServing());
+    eventually(() -> node.status().role() == role && node.status().isReady());
     return node;
   }
 
@@ -183,7 +183,7 @@ abstract class MemberCluster extends KvCluster {
 
   static boolean leads(KvNode node) {
     NodeStatus status = node.status();
-    return node.id.equals(status.raft().leader()) && status.isServing();
+    return node.id.equals(status.raft().leader()) && status.condition().isServing();
   }
 
   void lead(KvNode node) {

@@ -20,6 +20,7 @@ import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.TokenKeySource;
+import raftkv.ports.ClientListener;
 import raftkv.ports.EventLoop;
 import raftkv.ports.LimitBook;
 import raftkv.ports.SnapshotFile;
@@ -62,6 +63,7 @@ public abstract class MemoryPlatform implements Platform {
   /** The options of the next start. */
   String address;
 
+  @Nullable Port clientPort;
   int newestLevel = 3;
   long historyBytes = 16 << 20;
   long historyFloorBytes = LimitBook.MIN_BYTES_ON_FULL_DISK;
@@ -213,7 +215,11 @@ public abstract class MemoryPlatform implements Platform {
     public void opened(Node opened, DurableState found) {
       node = opened;
       layer = opened.layer();
-      opened.start();
+      if (clientPort != null) {
+        clientPort.request(false);
+        clientPort.closings = 0;
+      }
+      opened.start(clientPort);
     }
   }
 
@@ -278,11 +284,43 @@ public abstract class MemoryPlatform implements Platform {
 
   /** Begins to stop. The process remains. */
   void stop(Runnable drained) {
-    Objects.requireNonNull(node).stop(drained);
+    drain(drained);
+    onClientsLeft();
   }
 
-  void stop(Runnable dismissClients, Runnable drained) {
-    Objects.requireNonNull(node).stop(dismissClients, drained);
+  void drain(Runnable drained) {
+    Objects.requireNonNull(node).drain(drained);
+  }
+
+  void onClientsLeft() {
+    Objects.requireNonNull(node).onClientsLeft();
+  }
+
+  /** A client port that records the node's decisions. */
+  static final class Port implements ClientListener {
+    int closings;
+    private final boolean shedsWithoutLeader;
+    private boolean isOpen;
+
+    Port(boolean shedsWithoutLeader) {
+      this.shedsWithoutLeader = shedsWithoutLeader;
+    }
+
+    @Override
+    public boolean shedsWithoutLeader() {
+      return shedsWithoutLeader;
+    }
+
+    @Override
+    public void request(boolean open) {
+      isOpen = open;
+      closings += open ? 0 : 1;
+    }
+
+    @Override
+    public boolean isOpen() {
+      return isOpen;
+    }
   }
 
   boolean isUp() {

@@ -42,7 +42,7 @@ final class PartialStateTest extends MemberCluster {
     }
 
     network.loses = (from, message) -> false;
-    eventually(() -> node.status().isServing());
+    eventually(() -> node.status().isReady());
     assertThat(await(read(node, STALE)).refusal()).isNull();
     assertThat(node.machine.keyCount()).isEqualTo(node(1).machine.keyCount());
   }
@@ -123,7 +123,7 @@ final class PartialStateTest extends MemberCluster {
     node.requests().stateHash(new HashRequest(0, deadline()), hash);
     refusalOf(hash, Refusal.Reason.NOT_READY, Refusal.Fate.NOT_APPLIED);
     assertThat(node.machine.keyCount()).isPositive().isLessThan(node(1).machine.keyCount());
-    assertThat(node.status().isServing()).isFalse();
+    assertThat(node.status().isReady()).isFalse();
     assertThat(monitor.phase()).isEqualTo(RebuildMonitor.Phase.IN_PROGRESS);
   }
 

@@ -58,7 +58,7 @@ final class RemovalTest extends MemberCluster {
     removed.requests().stateHash(new HashRequest(0, deadline()), hash);
     assertSentAway(hash);
     assertThat(time.nowNanos()).as("refused at once").isEqualTo(before);
-    assertThat(removed.status().isServing()).isFalse();
+    assertThat(removed.status().isReady()).isFalse();
     assertThat(await(keepAlive(node(2))).get().ttlMillis()).isEqualTo(60_000);
   }
 

@@ -230,7 +230,7 @@ class SnapshotTest {
     assertThat(cluster.await(cluster.otherThan(leader).write("k=1"))).isEqualTo(full);
     for (KvNode node : cluster.running()) {
       assertThat(node.status().condition().text()).isEqualTo("store is full");
-      assertThat(node.status().isServing()).isTrue();
+      assertThat(node.status().isReady()).isTrue();
       assertThat(node.status().isOutOfSpace()).isTrue();
     }
     cluster.await("a snapshot", () -> leader.status().snapshots().logBytes() < 1_000);

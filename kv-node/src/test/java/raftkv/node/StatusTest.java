@@ -106,10 +106,10 @@ class StatusTest {
     KvNode leader = cluster.leaderNow();
     KvNode follower = cluster.otherThan(leader);
     cluster.cutOff(follower);
-    cluster.pass(1_000);
+    cluster.pass(3_000);
 
-    assertThat(follower.status().isServing()).isFalse();
-    assertThat(leader.status().isServing()).isTrue();
+    assertThat(follower.status().isReady()).isFalse();
+    assertThat(leader.status().isReady()).isTrue();
   }
 
   @Test

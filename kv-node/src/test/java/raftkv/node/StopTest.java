@@ -69,56 +69,55 @@ class StopTest {
     assertThat(write.get()).matches(Outcome::isDone);
   }
 
-  /** Stops the node, and returns the milliseconds until it dismisses its clients and ends. */
-  private static List<Long> stopTimes(FixedCluster cluster, KvNode node, Runnable atDismissal) {
-    long began = cluster.time.nowNanos();
-    List<Long> times = new ArrayList<>();
-    Runnable record = () -> times.add((cluster.time.nowNanos() - began) / VirtualTime.MILLI);
-    node.stop(
-        () -> {
-          record.run();
-          atDismissal.run();
-        },
-        record);
-    cluster.pass(2_000);
-    assertThat(times).hasSize(2);
-    return times;
-  }
-
   @Test
-  void leaderDismissesItsClientsAfterTheHandOverAndStillAnswersTheirLastWrites() {
+  void leaderHandsOverAfter250MillisecondsAndServesUntilItsClientsHaveLeft() {
     FixedCluster cluster = FixedCluster.formed(3, 70);
     KvNode old = cluster.leaderNow();
     cluster.pass(200);
-    List<Answer<Outcome<Written>>> late = new ArrayList<>();
-    Runnable write = () -> late.add(old.write("x=1"));
+    Answer<Boolean> stopped = new Answer<>();
 
-    List<Long> times =
-        stopTimes(cluster, old, () -> cluster.time.after(40 * VirtualTime.MILLI, write));
+    old.drain(() -> stopped.accept(true));
+    cluster.pass(200);
+    assertThat(old.status().isReady()).isFalse();
+    assertThat(cluster.await(old.write("x=1"))).matches(Outcome::isDone);
+    assertThat(cluster.leaderNow()).isSameAs(old);
+    cluster.pass(70);
+    assertThat(cluster.leaderNow()).isNotSameAs(old);
 
-    assertThat(times.get(0)).isBetween(100L, 110L);
-    assertThat(times.get(1)).isEqualTo(times.get(0) + 50);
-    assertThat(late.get(0).get()).matches(Outcome::isDone);
+    // Only this node makes a majority now.
+    cluster.otherThan(old, cluster.leaderNow()).kill();
+    cluster.pass(5_000);
+    assertThat(cluster.await(old.write("x=2"))).matches(Outcome::isDone);
+    assertThat(stopped.isThere()).isFalse();
+    old.onClientsLeft();
+    cluster.pass(1);
+    assertThat(stopped.isThere()).isTrue();
   }
 
   @Test
-  void followerDismissesItsClientsAtOnce() {
-    FixedCluster cluster = FixedCluster.formed(3, 71);
-    KvNode follower = cluster.otherThan(cluster.leaderNow());
+  void nodeAloneServesWhileItDrainsAndEndsAfterEightSeconds() {
+    FixedCluster cluster = FixedCluster.formed(1, 71);
+    Answer<Boolean> stopped = new Answer<>();
 
-    assertThat(stopTimes(cluster, follower, () -> {})).containsExactly(0L, 50L);
+    cluster.node(1).drain(() -> stopped.accept(true));
+    cluster.pass(7_900);
+
+    assertThat(cluster.await(cluster.node(1).write("x=1"))).matches(Outcome::isDone);
+    assertThat(stopped.isThere()).isFalse();
+    cluster.pass(101);
+    assertThat(stopped.isThere()).isTrue();
   }
 
   @Test
-  void leaderWithoutASuccessorDismissesItsClientsToo() {
-    FixedCluster cluster = FixedCluster.formed(3, 72);
-    KvNode leader = cluster.leaderNow();
-    cluster.cutOff(leader);
+  void writeWhoseFsyncTakesSecondsGetsItsResponse() {
+    FixedCluster cluster = FixedCluster.formed(1, 72);
+    cluster.node(1).forceNanos = 2_000 * VirtualTime.MILLI;
+    Answer<Outcome<Written>> write = cluster.node(1).write("x=1", false, Routing.ANY, 5_000);
+    cluster.pass(1);
 
-    List<Long> times = stopTimes(cluster, leader, () -> {});
+    cluster.await(stop(cluster.node(1)));
 
-    assertThat(times.get(0)).isEqualTo(250);
-    assertThat(times.get(1)).isLessThan(1_100);
+    assertThat(write.get()).matches(Outcome::isDone);
   }
 
   @Test
@@ -148,7 +147,7 @@ class StopTest {
     cluster.pass(1);
 
     assertThat(follower.status().condition().text()).isEqualTo("stopping");
-    assertThat(follower.status().isServing()).isFalse();
+    assertThat(follower.status().isReady()).isFalse();
     cluster.pass(60);
     assertThat(cluster.await(leader.transfer(follower.id)))
         .isEqualTo(Outcome.refused(Refusal.noTarget()));
@@ -169,7 +168,7 @@ class StopTest {
 
     assertThat((cluster.time.nowNanos() - began) / VirtualTime.MILLI).isLessThan(1_100);
     assertThat(cluster.await(proposed).refusal().fate()).isEqualTo(Refusal.Fate.UNKNOWN);
-    assertThat(cluster.await(late)).isEqualTo(Outcome.refused(Refusal.notReady("stopping")));
+    assertThat(cluster.await(late).isDone()).isFalse();
     assertThat(cluster.await(read)).isEqualTo(Outcome.refused(Refusal.notReady("stopping")));
     assertThat(cluster.await(leader.write("z=1")))
         .isEqualTo(Outcome.refused(Refusal.notReady("stopping")));

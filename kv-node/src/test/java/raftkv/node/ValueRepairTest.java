@@ -306,7 +306,7 @@ class ValueRepairTest extends ValueCluster {
         .as("one retry per node and peer")
         .isEqualTo(6);
     assertThat(leader.status().condition().text()).isEqualTo("values are damaged");
-    assertThat(leader.status().isServing()).isTrue();
+    assertThat(leader.status().isReady()).isTrue();
     assertRefused(new Delete(null, key("a"), Delete.ANY), Refusal.Reason.VALUE_DAMAGED);
     assertRefused(readAll(0), Refusal.Reason.VALUE_DAMAGED);
     write(compareAndDelete("b"));

@@ -5,8 +5,6 @@ import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -34,14 +32,14 @@ final class AccessGuard implements GuardedMethods.Guard {
   private final RefusalLog log;
 
   /** How the API of each service words a refusal. */
-  private final Map<String, Function<Refusal, StatusRuntimeException>> wordings = new HashMap<>();
+  private final Map<String, Function<Refusal, StatusRuntimeException>> wordings;
 
   private final BooleanSupplier isAuditing;
 
   AccessGuard(
       ApiServer.Node node,
       ApiServer.Shared shared,
-      List<ApiServer.Api> apis,
+      Map<String, Function<Refusal, StatusRuntimeException>> wordings,
       Authenticator authenticator,
       RefusalLog log,
       BooleanSupplier isAuditing) {
@@ -51,10 +49,7 @@ final class AccessGuard implements GuardedMethods.Guard {
     this.shared = shared;
     this.authenticator = authenticator;
     this.log = log;
-    for (ApiServer.Api api : apis) {
-      api.services()
-          .forEach(each -> wordings.put(each.getServiceDescriptor().getName(), api.refusals()));
-    }
+    this.wordings = wordings;
   }
 
   @Override

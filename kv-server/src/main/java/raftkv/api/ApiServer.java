@@ -9,8 +9,9 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -42,9 +43,6 @@ public final class ApiServer {
   private final Services services;
   private final List<ApiFactory> factories;
   private final OpenCalls open = new OpenCalls();
-
-  /** Those of both ports. */
-  private final List<Api> apis = new CopyOnWriteArrayList<>();
 
   private final GuardedMethods methods;
 
@@ -115,13 +113,10 @@ public final class ApiServer {
   /**
    * One API of the node.
    *
-   * @param stop ends its long-lived calls. Runs on the loop, possibly twice
    * @param refusals words the refusal of a call that has not reached its handler
    */
   public record Api(
-      List<ServerServiceDefinition> services,
-      Runnable stop,
-      Function<Refusal, StatusRuntimeException> refusals) {}
+      List<ServerServiceDefinition> services, Function<Refusal, StatusRuntimeException> refusals) {}
 
   /** Creates an API. */
   public interface ApiFactory {
@@ -164,7 +159,7 @@ public final class ApiServer {
         new Shared(
             services.data(), errors, services.watches(), services.locks(), services.users(), open);
     List<Api> created = factories.stream().map(factory -> factory.create(node, shared)).toList();
-    apis.addAll(created);
+    Map<String, Function<Refusal, StatusRuntimeException>> wordings = wordingsOf(created);
     List<ServerServiceDefinition> all = new ArrayList<>(forMembers);
     all.add(health.service().bindService());
     all.add(ProtoReflectionServiceV1.newInstance().bindService());
@@ -173,8 +168,18 @@ public final class ApiServer {
     List<GuardedMethods.Guard> guards =
         List.of(
             new ConnectionGuard(node.connections(), errors),
-            new AccessGuard(node, shared, created, services.authenticator(), log, () -> auditing));
-    return new GuardedMethods(node, shared, log, guards, all);
+            new AccessGuard(node, shared, wordings, services.authenticator(), log, () -> auditing));
+    return new GuardedMethods(node, shared, log, guards, new OpenStreams(loop, wordings), all);
+  }
+
+  /** How each service words a refusal, by its name. */
+  static Map<String, Function<Refusal, StatusRuntimeException>> wordingsOf(List<Api> apis) {
+    Map<String, Function<Refusal, StatusRuntimeException>> wordings = new HashMap<>();
+    for (Api api : apis) {
+      api.services()
+          .forEach(each -> wordings.put(each.getServiceDescriptor().getName(), api.refusals()));
+    }
+    return wordings;
   }
 
   /** The methods of all services, for HTTP/1.1. */
@@ -206,28 +211,14 @@ public final class ApiServer {
     return services.watches().count();
   }
 
-  /**
-   * Reports NOT_SERVING and sends GOAWAY, so that clients take new calls to other nodes while those
-   * in flight complete. Pipelines read no more requests, and watches end. Peer links stay open.
-   */
-  public void announceStop() {
-    loop.execute(health::stop);
-    endStreams();
-    server.shutdown();
+  /** Reports NOT_SERVING, and ends the clients' streams on {@code --port}. Called on the loop. */
+  public void drain() {
+    health.stop();
+    methods.streams().drain();
   }
 
-  private void endStreams() {
-    apis.forEach(api -> loop.execute(api.stop()));
-    loop.execute(services.watches()::stop);
-  }
-
-  /** Stops the server. Calls that are still open after a short wait are cancelled. */
+  /** Stops the server. Members' calls that are still open after a short wait are cancelled. */
   public void stop() {
-    endStreams();
-    stop(server);
-  }
-
-  static void stop(Server server) {
     server.shutdown();
     try {
       if (!server.awaitTermination(SHUTDOWN_WAIT_MILLIS, TimeUnit.MILLISECONDS)) {

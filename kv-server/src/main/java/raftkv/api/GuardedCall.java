@@ -8,10 +8,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
 import raftkv.net.inbound.AbortableCall;
@@ -72,6 +75,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private @Nullable Gate gate;
   private @Nullable Allowance allowance;
   private Runnable onEnd = () -> {};
+  private @Nullable Consumer<Refusal> onDrain;
   private boolean ended;
   private boolean isFromJava;
 
@@ -237,14 +241,20 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
 
   /** Cancels the call and discards what the client has not read. */
   public void reset() {
+    reset("the client is not reading, and other calls need the memory");
+  }
+
+  /** Cancels the call in a way after which stock clients retry, even in the middle of a message. */
+  public void reset(String reason) {
     if (ended) {
       return;
     }
     ended = true;
     LOG.warn(
-        "cancelled {} of {}: the client is not reading, and other calls need the memory",
+        "cancelled {} of {}: {}",
         method.getFullMethodName(),
-        getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+        getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+        reason);
     if (control != null) {
       control.reset();
     }
@@ -314,9 +324,31 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
     }
   }
 
-  /** Sets what {@link #end} runs. Only for the last guard: a refused call has no such end. */
+  /** Adds to what {@link #end} runs. Only for the last guard: a refused call has no such end. */
   void onEnd(Runnable action) {
-    onEnd = action;
+    Runnable earlier = onEnd;
+    onEnd =
+        () -> {
+          earlier.run();
+          action.run();
+        };
+  }
+
+  /** Lets the handler end this call itself when its port drains, after what it has already read. */
+  public void onDrain(Consumer<Refusal> action) {
+    onDrain = action;
+  }
+
+  /** Ends a call that would not end by itself. By default its handler sees a cancellation. */
+  void drain(Refusal refusal, Function<Refusal, StatusRuntimeException> wording) {
+    if (!isOpen()) {
+      return;
+    }
+    if (onDrain == null) {
+      abort(wording.apply(refusal));
+    } else {
+      onDrain.accept(refusal);
+    }
   }
 
   /** The transport is done with the call. */

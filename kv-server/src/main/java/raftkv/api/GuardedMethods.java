@@ -66,6 +66,7 @@ public final class GuardedMethods extends HandlerRegistry {
   private final Errors errors;
   private final MessageGuard messages;
   private final List<Guard> guards;
+  private final OpenStreams streams;
   private final List<ServerServiceDefinition> services;
   private final Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
 
@@ -78,12 +79,14 @@ public final class GuardedMethods extends HandlerRegistry {
       ApiServer.Shared shared,
       RefusalLog log,
       List<Guard> guards,
+      OpenStreams streams,
       List<ServerServiceDefinition> services) {
     this.node = node;
     this.budget = shared.service().budget();
     this.errors = shared.errors();
     this.messages = new MessageGuard(node.loop(), errors, log);
     this.guards = guards;
+    this.streams = streams;
     this.services =
         services.stream().map(service -> ServiceMethods.changed(service, this::guarded)).toList();
     for (ServerServiceDefinition service : this.services) {
@@ -94,6 +97,10 @@ public final class GuardedMethods extends HandlerRegistry {
     services.stream()
         .flatMap(service -> service.getServiceDescriptor().getMethods().stream())
         .forEach(method -> defined.put(method.getFullMethodName(), method));
+  }
+
+  OpenStreams streams() {
+    return streams;
   }
 
   Stream<MethodDescriptor<?, ?>> descriptors() {
@@ -208,6 +215,10 @@ public final class GuardedMethods extends HandlerRegistry {
             if (!guard.admits(call, headers)) {
               return AbortableCall.ignoring();
             }
+          }
+          if (!streams.admits(call)) {
+            call.end();
+            return AbortableCall.ignoring();
           }
           call.start(method.getServerCallHandler(), headers);
           return messages.listenerOf(call);

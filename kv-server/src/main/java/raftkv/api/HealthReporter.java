@@ -9,9 +9,9 @@ import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 
 /**
- * The gRPC health service. The service "" and the data service report SERVING while the node can
- * serve requests. {@code live} and the cluster service report SERVING while the process runs, so
- * that a restart policy does not stop a node that lacks a quorum. The status is updated ten times a
+ * The gRPC health service. The service "" and the data service report SERVING while the node is
+ * ready. {@code live} and the cluster service report SERVING while the process runs, so that a
+ * restart policy does not stop a node that lacks a quorum. The status is updated ten times a
  * second. Owned by the loop.
  */
 final class HealthReporter {
@@ -50,7 +50,7 @@ final class HealthReporter {
     if (!stopped) {
       requests.status(
           status ->
-              setServing(status.isServing() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING));
+              setServing(status.isReady() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING));
       loop.schedule(this::update, INTERVAL_NANOS);
     }
   }

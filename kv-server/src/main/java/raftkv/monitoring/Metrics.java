@@ -41,7 +41,7 @@ public record Metrics(
   String text(NodeFacts facts) {
     NodeStatus status = facts.status();
     PrometheusText text = new PrometheusText();
-    addCondition(text, status.isServing(), MonitoringPages.openCondition(status));
+    addCondition(text, status.isReady(), MonitoringPages.openCondition(status));
     addRaft(text, status);
     MemberMetrics.addTo(text, status);
     addData(text, facts);
@@ -87,7 +87,7 @@ public record Metrics(
   }
 
   private static void addCondition(PrometheusText text, boolean isServing, String condition) {
-    text.gauge("raftkv_serving", "1 if this node serves clients.").value(isServing);
+    text.gauge("raftkv_serving", "1 if this node is ready, as in /readyz.").value(isServing);
     text.gauge(
             "raftkv_healthy",
             "1 if this node is healthy. Otherwise 0, and the label names its condition.")

@@ -75,8 +75,7 @@ public final class MonitoringPages {
       NodeSource running = node;
       NodeFacts facts = running == null ? null : facts(running);
       NodeStatus status = facts == null ? null : facts.status();
-      boolean isClientPortClosed = metrics.isClientPortClosed().getAsBoolean();
-      return new Probes(running == null, status, isClientPortClosed).answer(request);
+      return new Probes(running == null, status).answer(request);
     }
     return switch (request.path()) {
       case "/" -> status(request.query().equals(StatusPage.PAUSED));

@@ -13,9 +13,8 @@ import raftkv.node.contract.NodeStatus;
  * a request can select by its path, skip with {@code ?exclude=NAME} and list with {@code ?verbose}.
  *
  * @param status null if the node is starting, or its loop does not respond
- * @param isClientPortClosed also true while the port of a recovered node waits to open again
  */
-record Probes(boolean isStarting, @Nullable NodeStatus status, boolean isClientPortClosed) {
+record Probes(boolean isStarting, @Nullable NodeStatus status) {
   private enum Check {
     DATA_CORRUPTION,
     SERIALIZABLE_READ,
@@ -80,13 +79,12 @@ record Probes(boolean isStarting, @Nullable NodeStatus status, boolean isClientP
       return isStarting ? "starting" : "the node's loop does not answer";
     }
     String condition = MonitoringPages.openCondition(status);
-    boolean lacksOnlyLeader = status.condition().lacksLeader();
-    String port = isClientPortClosed ? "the client port is closed" : "";
     MemberRole role = status.role();
     return switch (check) {
       case DATA_CORRUPTION -> status.fence() == null ? "" : condition;
-      case SERIALIZABLE_READ -> status.isServing() || lacksOnlyLeader ? "" : condition;
-      case LINEARIZABLE_READ -> status.isServing() ? port : condition;
+      case SERIALIZABLE_READ ->
+          status.isReady() || status.condition().allowsStaleReads() ? "" : condition;
+      case LINEARIZABLE_READ -> status.isReady() ? "" : condition;
       case NON_LEARNER -> role == MemberRole.VOTER ? "" : "not a voter";
     };
   }

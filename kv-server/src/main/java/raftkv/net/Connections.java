@@ -13,6 +13,7 @@ import java.net.SocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.ArrayDeque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import raftkv.identity.CallerIdentity;
+import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.OnThread;
 import raftkv.ports.ConnectionLimit;
@@ -39,7 +41,7 @@ import raftkv.raft.NodeId;
  * </pre>
  *
  * <p>Sees each connection of both ports before the server does, so the limit is the node's. Owned
- * by the node's thread, except for {@link #callerOf}.
+ * by the node's thread, except where a method says otherwise, and for {@link #callerOf}.
  */
 @ChannelHandler.Sharable
 final class Connections extends ChannelInboundHandlerAdapter
@@ -64,6 +66,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private final @Nullable NodeTls tls;
   private final InboundControl inbound;
   private int clients;
+  private @Nullable Runnable whenClientsLeft;
 
   /** Written on any thread. */
   private volatile int maxClients = Integer.MAX_VALUE;
@@ -91,7 +94,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private static final class Connection {
     final Channel channel;
     final boolean isOnClientPort;
-    Role role = Role.CLIENT;
+    volatile Role role = Role.CLIENT;
 
     // Set by the connection's thread.
     private volatile @Nullable CallerIdentity caller;
@@ -123,25 +126,31 @@ final class Connections extends ChannelInboundHandlerAdapter
     }
   }
 
-  /** Closes a connection, from any thread. gRPC's own close would let its open streams continue. */
-  static void cutOff(Channel channel) {
-    if (channel.eventLoop().inEventLoop()) {
-      channel.unsafe().close(channel.voidPromise());
-    } else {
-      cutOffLater(channel);
-    }
+  /** The present connections of clients, of one port or both. Thread-safe. */
+  List<Channel> ofClients(boolean onlyClientPort) {
+    return open.values().stream()
+        .filter(each -> each.role != Role.MEMBER && (each.isOnClientPort || !onlyClientPort))
+        .map(each -> each.channel)
+        .toList();
   }
 
-  /** The connection may have moved to another thread by then. */
-  static void cutOffLater(Channel channel) {
-    new OnThread(channel.eventLoop()).later(() -> cutOff(channel));
+  /** Whether a member has identified itself on this incoming connection. Thread-safe. */
+  boolean isOfMember(Channel channel) {
+    Connection connection = find(channel.localAddress(), channel.remoteAddress());
+    return connection != null && connection.role == Role.MEMBER;
   }
 
-  void cutOffClientPort() {
-    for (Connection connection : open.values()) {
-      if (connection.isOnClientPort) {
-        cutOffLater(connection.channel);
-      }
+  /** Runs the task once, when only members have connections. */
+  void whenClientsHaveLeft(Runnable task) {
+    whenClientsLeft = task;
+    checkClientsLeft();
+  }
+
+  private void checkClientsLeft() {
+    Runnable task = whenClientsLeft;
+    if (task != null && clients == 0 && trials.isEmpty()) {
+      whenClientsLeft = null;
+      task.run();
     }
   }
 
@@ -182,7 +191,7 @@ final class Connections extends ChannelInboundHandlerAdapter
     if (connection.role == Role.ON_TRIAL && !becomesClient(connection)) {
       trials.remove(connection);
       warn();
-      cutOff(connection.channel);
+      Dismissal.cutOff(connection.channel);
     }
   }
 
@@ -237,6 +246,7 @@ final class Connections extends ChannelInboundHandlerAdapter
       trials.remove(connection);
     }
     connection.role = Role.MEMBER;
+    checkClientsLeft();
   }
 
   /**

@@ -40,6 +40,7 @@ import raftkv.identity.CallerIdentity;
 import raftkv.net.http.HttpHandler;
 import raftkv.net.http.HttpLimits;
 import raftkv.net.http.HttpServer;
+import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.InboundLimits;
 import raftkv.net.inbound.Relay;
@@ -109,6 +110,7 @@ public final class NettyLoop implements AutoCloseable {
   private final Connections connections;
   private final InboundControl inbound;
   private final List<ClientInterceptor> interceptors = new CopyOnWriteArrayList<>();
+  private volatile @Nullable ServerChannel portListener;
   private volatile @Nullable HttpServer http;
   private volatile @Nullable MultiThreadIoEventLoopGroup ioGroup;
   private final @Nullable NodeTls tls;
@@ -173,7 +175,14 @@ public final class NettyLoop implements AutoCloseable {
    * @param address the address to listen on
    */
   public Supplier<ServerBuilder<?>> server(InetSocketAddress address) {
-    return () -> builder(address, () -> listener(http, lane::newLoop));
+    return () ->
+        builder(
+            address,
+            () -> {
+              ServerChannel listener = listener(http, lane::newLoop);
+              portListener = listener;
+              return listener;
+            });
   }
 
   /** The number of the client port's I/O threads. The other cores are for the loop and workers. */
@@ -207,9 +216,26 @@ public final class NettyLoop implements AutoCloseable {
             });
   }
 
-  /** Closes the connections of the client port, whatever calls they have. Thread-safe. */
-  public void cutOffClientPort() {
-    connections.cutOffClientPort();
+  /** Sends the clients of the client port away. Thread-safe. */
+  public void dismissClientPort() {
+    connections.ofClients(true).forEach(Dismissal::begin);
+  }
+
+  /**
+   * Closes the listener of {@code --port}, and sends all clients away. Members keep their
+   * connections, to which gRPC's shutdown would send GOAWAY too. Called on the loop.
+   *
+   * @param whenLeft runs on the loop when no client has a connection
+   */
+  public void dismissClients(Runnable whenLeft) {
+    var unused = Check.present(portListener, "--port is open").close();
+    connections.ofClients(false).forEach(Dismissal::begin);
+    connections.whenClientsHaveLeft(whenLeft);
+  }
+
+  /** Closes the connections of all clients, whatever calls they have. Thread-safe. */
+  public void cutOffClients() {
+    connections.ofClients(false).forEach(Dismissal::cutOffLater);
   }
 
   /** Serves HTTP/1.1 on the server's port too. Call it before the server starts. */
@@ -243,8 +269,9 @@ public final class NettyLoop implements AutoCloseable {
         .flowControlWindow(InboundLimits.WINDOW_BYTES)
         .permitKeepAliveTime(5, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true)
-        .keepAliveTime(30, TimeUnit.SECONDS)
-        .keepAliveTimeout(10, TimeUnit.SECONDS);
+        .keepAliveTime(InboundControl.PING_SECONDS, TimeUnit.SECONDS)
+        // Never reached, because the connection is closed first.
+        .keepAliveTimeout(1, TimeUnit.DAYS);
   }
 
   /** Creates the channel that accepts connections. */
@@ -297,10 +324,14 @@ public final class NettyLoop implements AutoCloseable {
     }
   }
 
-  /** Closes connections whose certificate has expired or lost its CA. Not called on the loop. */
+  /**
+   * Closes connections whose certificate has expired or lost its CA, and one link between members
+   * that still uses this node's certificate from before a renewal. Not called on the loop.
+   */
   public void closeUntrusted() {
     if (tls != null) {
       tls.closeUntrusted();
+      tls.redialOneOutdatedLink(connections::isOfMember);
     }
   }
 

@@ -23,6 +23,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -238,6 +239,10 @@ final class NodeTls implements AutoCloseable {
 
   void closeUntrusted() {
     monitor.closeUntrusted(used.own().callers());
+  }
+
+  void redialOneOutdatedLink(Predicate<Channel> isOfMember) {
+    monitor.redialOneOutdatedLink(used.own().chain().get(0), isOfMember);
   }
 
   /** The certificate of the other end, if it has one. Known as soon as data arrives from there. */

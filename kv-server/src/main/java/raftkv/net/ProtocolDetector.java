@@ -21,6 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.net.http.HttpLimits;
 import raftkv.net.http.HttpServer;
+import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.OnThread;
 
@@ -75,15 +76,6 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     var unused = firstLoop.get().register(connection);
   }
 
-  /** gRPC closes the listener when the node begins to stop. */
-  @Override
-  public void channelInactive(ChannelHandlerContext listener) {
-    if (http != null) {
-      http.drain();
-    }
-    listener.fireChannelInactive();
-  }
-
   /** HTTP/1.1 has no pings, so TCP has to find watchers that have vanished. */
   private static void enableKeepAlive(Channel connection) {
     connection.config().setOption(ChannelOption.SO_KEEPALIVE, true);
@@ -111,7 +103,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
       long nanos = HttpLimits.CLIENTS.receive().toNanos();
-      Runnable close = () -> Connections.cutOff(context.channel());
+      Runnable close = () -> Dismissal.cutOff(context.channel());
       timeout = context.executor().schedule(close, nanos, TimeUnit.NANOSECONDS);
     }
 
@@ -128,9 +120,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
       if (handingOver || in.readableBytes() < Integer.BYTES || !connection.isActive()) {
         return;
       }
-      if (!listener.channel().isActive()) {
-        Connections.cutOff(connection);
-      } else if (in.getShort(in.readerIndex()) == TLS_HANDSHAKE) {
+      if (in.getShort(in.readerIndex()) == TLS_HANDSHAKE) {
         // Otherwise each side would wait for more bytes, and the client could not tell why.
         in.skipBytes(in.readableBytes());
         var unused =
@@ -177,10 +167,11 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     }
 
     private void handOver(Channel connection) {
-      if (!listener.channel().isActive() || !connection.isActive()) {
-        Connections.cutOff(connection);
-      } else if (destination != null) {
+      if (destination != null && connection.isActive()) {
         var unused = httpLoop.get().register(connection);
+      } else if (!listener.channel().isActive() || !connection.isActive()) {
+        // A gRPC client starts no call before it has the server's settings.
+        Dismissal.cutOff(connection);
       } else {
         // gRPC's acceptor registers the connection itself.
         connection.pipeline().addLast(inbound.newHandler());

@@ -12,9 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Causes;
+import raftkv.net.inbound.Dismissal;
 import raftkv.tls.IdentityCheck;
 import raftkv.tls.Subjects;
 
@@ -63,9 +65,28 @@ final class TrustMonitor {
                     + holder
                     + " ended: it has expired, or its CA was removed: "
                     + Causes.rootMessage(untrusted));
-            connections.forEach(Connections::cutOffLater);
+            connections.forEach(Dismissal::cutOffLater);
           }
         });
+  }
+
+  /**
+   * Closes one link on which this node has presented another certificate than its present one, and
+   * which is then dialed again. The peer would close all of them at once when the old one expires.
+   */
+  void redialOneOutdatedLink(X509Certificate own, Predicate<Channel> isOfMember) {
+    for (Channel connection : open) {
+      SslHandler tls = connection.pipeline().get(SslHandler.class);
+      if (tls == null || !tls.handshakeFuture().isSuccess()) {
+        continue;
+      }
+      Certificate[] presented = tls.engine().getSession().getLocalCertificates();
+      boolean isOutdated = presented != null && !presented[0].equals(own);
+      if (isOutdated && (tls.engine().getUseClientMode() || isOfMember.test(connection))) {
+        Dismissal.cutOffLater(connection);
+        return;
+      }
+    }
   }
 
   /** Returns null if the other end has not presented a certificate. */

@@ -53,7 +53,8 @@ final class MessageReader {
    */
   PeerMessage.Core core(CoreMessage core) {
     long term = notNegative(core.getTerm(), "term");
-    return new PeerMessage.Core(new Envelope(from, self, term, message(term, core)));
+    return new PeerMessage.Core(
+        new Envelope(from, self, term, message(term, core)), core.getVoterReady());
   }
 
   /** Decodes a state hash; throws as {@link #core}. */

@@ -35,7 +35,11 @@ final class MessageWriter {
   static ExchangeRequest frame(PeerMessage message) {
     ExchangeRequest.Builder frame = ExchangeRequest.newBuilder();
     if (message instanceof PeerMessage.Core core) {
-      return frame.setCore(core(core.envelope().term(), core.envelope().message())).build();
+      CoreMessage.Builder fields =
+          CoreMessage.newBuilder()
+              .setTerm(core.envelope().term())
+              .setVoterReady(core.isVoterReady());
+      return frame.setCore(core(fields, core.envelope().message())).build();
     }
     if (message instanceof PeerMessage.Digest digest) {
       return frame
@@ -99,8 +103,7 @@ final class MessageWriter {
   }
 
   // A table with a line for each kind of message.
-  private static CoreMessage core(long term, RaftMessage message) {
-    CoreMessage.Builder core = CoreMessage.newBuilder().setTerm(term);
+  private static CoreMessage core(CoreMessage.Builder core, RaftMessage message) {
     if (message instanceof RaftMessage.AppendEntries append) {
       return core.setAppendEntries(append(append)).build();
     }

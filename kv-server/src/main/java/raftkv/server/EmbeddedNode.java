@@ -53,7 +53,7 @@ public final class EmbeddedNode {
    * @param hasNewestLevel whether the cluster has switched to the newest format, as a new one does
    *     soon after its first election
    */
-  public record State(NodeStatus status, boolean hasNewestLevel, boolean isClientPortClosed) {}
+  public record State(NodeStatus status, boolean hasNewestLevel) {}
 
   private EmbeddedNode(Server server) {
     this.server = server;
@@ -120,10 +120,7 @@ public final class EmbeddedNode {
         .status(
             status ->
                 state.complete(
-                    new State(
-                        status,
-                        server.machine().level() == server.machine().newestLevel(),
-                        server.isClientPortClosed())));
+                    new State(status, server.machine().level() == server.machine().newestLevel())));
     return state;
   }
 

@@ -97,7 +97,7 @@ final class HealthFile implements AutoCloseable {
     if (stopped) {
       return;
     }
-    if (status.isServing()) {
+    if (status.isReady()) {
       write(status.condition().isHealthy() ? "serving" : "serving: " + status.condition());
     } else {
       notServing(status.condition().text());

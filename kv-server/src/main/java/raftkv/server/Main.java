@@ -21,7 +21,6 @@ import raftkv.tls.CertTool;
 
 /** The program: reads the options, runs a server, and ends with a documented exit code. */
 public final class Main {
-  private static final long STOP_NANOS = 1_900_000_000L;
   private static final long FLUSH_NANOS = 700_000_000L;
 
   /**
@@ -154,7 +153,7 @@ public final class Main {
   }
 
   /**
-   * Stops the server after SIGTERM or Ctrl-C. Takes at most two seconds, even if something hangs.
+   * Stops the server after SIGTERM or Ctrl-C. Takes at most nine seconds, even if something hangs.
    * This shutdown hook never returns, because Java would then exit with 143.
    */
   private static void stop() {
@@ -166,7 +165,7 @@ public final class Main {
   }
 
   private static void stopServer() {
-    ProcessEnd.haltAfter(STOP_NANOS, ExitCode.CLEAN.code());
+    ProcessEnd.haltAfter(Server.STOP_NANOS + FLUSH_NANOS, ExitCode.CLEAN.code());
     Server server = RUNNING.get();
     NodeFailure failure = server == null ? null : server.stop();
     if (failure != null) {

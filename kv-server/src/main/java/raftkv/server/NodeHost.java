@@ -224,11 +224,11 @@ final class NodeHost implements Platform.Host {
             config.etcdVersion()));
   }
 
-  /** Lets the client port, if there is one, open as soon as the node is ready. */
-  void startClientPort() {
+  /** Creates the client port, for the node to open. Null if there is none. */
+  @Nullable ClientPort newClientPort() {
     ServerConfig.ClientPort options = config.clientPort();
     if (options == null) {
-      return;
+      return null;
     }
     Requests requests = node().requests();
     ApiServer.Node forClients =
@@ -245,18 +245,23 @@ final class NodeHost implements Platform.Host {
             .monitoring()
             .calls
             .counting(netty.clientServer(address, gateway(methods, requests)));
-    var sockets = new ClientPort.Sockets(builder, relay, netty::cutOffClientPort);
+    var sockets = new ClientPort.Sockets(builder, relay, netty::dismissClientPort);
     portWorker = startup.dependencies().startWorker(config, "port");
-    clientPort = new ClientPort(forClients, methods, sockets, statusPoller(requests), portWorker);
-    clientPort.start();
+    clientPort = new ClientPort(forClients, methods, sockets, portWorker);
+    return clientPort;
   }
 
-  /** Sends the clients of both ports away. */
-  void announceStop() {
+  /** Closes both listeners, and sends the clients away. The task runs when all have left. */
+  void dismissClients(Runnable whenLeft) {
     if (clientPort != null) {
-      clientPort.announceStop();
+      clientPort.stop();
     }
-    api().announceStop();
+    loop.execute(
+        () -> {
+          // GOAWAY goes first, so that clients resume their streams elsewhere.
+          netty.dismissClients(whenLeft);
+          api().drain();
+        });
   }
 
   private Endpoints endpoints() {
@@ -355,13 +360,14 @@ final class NodeHost implements Platform.Host {
       return;
     }
     isClosed = true;
-    if (listens) {
-      loop.execute(transport::close);
-      api().stop();
-    }
+    netty.cutOffClients();
     if (clientPort != null && portWorker != null) {
       clientPort.stop();
       portWorker.close();
+    }
+    if (listens) {
+      loop.execute(transport::close);
+      api().stop();
     }
     loop.close();
     thread(Job.SNAPSHOT).close();

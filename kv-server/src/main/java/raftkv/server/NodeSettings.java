@@ -101,7 +101,7 @@ final class NodeSettings {
         config.self(),
         addresses,
         config.joining().advertised(),
-        config.clientPort() == null ? 0 : config.clientPort().number(),
+        config.clientPort() == null ? 0 : config.clientPort().advertised(),
         config.joining().contacts(),
         List.copyOf(config.founders()),
         run,

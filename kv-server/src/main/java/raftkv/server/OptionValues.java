@@ -51,9 +51,14 @@ final class OptionValues {
     if (sheds && options.clientPort == null) {
       throw new UsageError("--shed-without-leader needs --client-port");
     }
+    Integer advertised = options.advertisedClientPort;
+    if (advertised != null && options.clientPort == null) {
+      throw new UsageError("--advertise-client-port needs --client-port");
+    }
     return options.clientPort == null
         ? null
-        : new ServerConfig.ClientPort(options.clientPort, sheds);
+        : new ServerConfig.ClientPort(
+            options.clientPort, advertised == null ? options.clientPort : advertised, sheds);
   }
 
   private static EtcdVersion etcdVersion(String text) {

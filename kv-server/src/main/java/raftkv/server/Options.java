@@ -83,6 +83,14 @@ final class Options {
   @Nullable Integer clientPort;
 
   @Option(
+      names = "--advertise-client-port",
+      paramLabel = "N",
+      description =
+          "The port at which clients reach --client-port, if a port mapping changes it. Default:"
+              + " --client-port.")
+  @Nullable Integer advertisedClientPort;
+
+  @Option(
       names = "--shed-without-leader",
       arity = "0..1",
       fallbackValue = "yes",

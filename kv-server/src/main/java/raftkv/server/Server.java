@@ -18,6 +18,7 @@ import raftkv.net.NettyLoop;
 import raftkv.net.NodeMemory;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
+import raftkv.ports.ClientListener;
 import raftkv.server.runtime.FatalListener;
 import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.ThreadWorker;
@@ -31,9 +32,8 @@ import raftkv.tls.ClusterSecret;
 public final class Server {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
 
-  // The waits of a stop, in case the loop hangs. The node itself takes at most one second.
-  private static final long HAND_OVER_MILLIS = 300;
-  private static final long DRAIN_MILLIS = 900;
+  /** The wait for a stop, in case the loop hangs. The node itself gives up a little earlier. */
+  static final long STOP_NANOS = ClientListener.DRAIN_NANOS + 300_000_000L;
 
   private final NodeHost host;
   private final Node node;
@@ -209,10 +209,6 @@ public final class Server {
     return host.machine;
   }
 
-  boolean isClientPortClosed() {
-    return monitoring.health.local().isClientPortClosed();
-  }
-
   /** Whether no client's call is open, and none holds memory. Called on the loop. */
   boolean holdsNothingForClients() {
     return host.netty.inbound().isIdle() && node.layer().service().budget().usedBytes() == 0;
@@ -225,8 +221,7 @@ public final class Server {
 
   private void serve() {
     host.listen();
-    node.start();
-    host.startClientPort();
+    node.start(host.newClientPort());
     health.follow(host.loop, node.requests());
     timeMarks.follow(host.loop, node.requests());
     monitoring.health.follow(host.statusPoller(node.requests()));
@@ -241,21 +236,19 @@ public final class Server {
   }
 
   /**
-   * Stops the node: hands over leadership, sends the clients away, answers the current requests,
-   * closes the connections and then the log, and releases the directory's lock.
+   * Stops the node: sends the clients away, hands over leadership, answers the current requests,
+   * closes the links and then the log, and releases the directory's lock.
    *
    * @return the disk's failure during the stop, or null
    */
   @Nullable NodeFailure stop() {
-    CountDownLatch handedOver = new CountDownLatch(1);
-    CountDownLatch drained = new CountDownLatch(1);
-    node.stop(handedOver::countDown, drained::countDown);
+    CountDownLatch stopped = new CountDownLatch(1);
+    node.drain(stopped::countDown);
     host.loop.execute(health::stop);
+    host.dismissClients(node::onClientsLeft);
     try {
-      var unused = handedOver.await(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
-      host.announceStop();
-      if (!drained.await(DRAIN_MILLIS, TimeUnit.MILLISECONDS)) {
-        LOG.warn("stopping with requests still in flight");
+      if (!stopped.await(STOP_NANOS, TimeUnit.NANOSECONDS)) {
+        LOG.warn("stopping although the event loop does not respond");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -127,10 +127,11 @@ public record ServerConfig(
   }
 
   /** The port for clients only. */
-  public record ClientPort(int number, boolean shedsWithoutLeader) {
-    /** Checks the number. */
+  public record ClientPort(int number, int advertised, boolean shedsWithoutLeader) {
+    /** Checks the numbers. */
     public ClientPort {
       Addresses.checkPort(number);
+      Addresses.checkPort(advertised);
     }
   }
 

@@ -374,10 +374,13 @@ class EtcdWatchTest {
   void shutdownEndsStreams() {
     EtcdWatchClient client = reading(ALL).create(key("a"));
 
-    service.watches.stop();
+    service.streams.drain();
 
     assertThat(client.status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(reading(ALL).status.getDescription()).isEqualTo("etcdserver: server stopped");
+
+    service.streams.resume();
+    assertThat(reading(ALL).create(key("a")).status).isNull();
   }
 
   private EtcdWatchClient reading(int messages) {

@@ -63,7 +63,7 @@ class LockServiceTest {
   @Test
   void withdrawalSparesAKeyThatHasBecomeFirstWhenItIsApplied() {
     join(1);
-    join(2).abandon.run();
+    join(2).waiting.abandon();
     int writes = requests.writes;
     time.pass(1);
     assertThat(requests.writes).isEqualTo(writes + 1);
@@ -77,7 +77,7 @@ class LockServiceTest {
 
   @Test
   void withdrawalIsRepeatedIfOnlyOtherOlderKeysRemain() {
-    joinAll(4).get(3).abandon.run();
+    joinAll(4).get(3).waiting.abandon();
     release(1);
     release(3);
     step();
@@ -92,7 +92,7 @@ class LockServiceTest {
   void abandonedCallLeavesTheKeyToARetryOnTheSameNode() {
     Client abandoned = joinAll(2).get(1);
     Client retry = join(2);
-    abandoned.abandon.run();
+    abandoned.waiting.abandon();
     settle();
 
     release(1);
@@ -149,7 +149,7 @@ class LockServiceTest {
   void shutdownEndsWaitersAndKeepsTheirPlaces() {
     Client second = joinAll(2).get(1);
 
-    watches.stop();
+    second.waiting.refuse(Refusal.notReady("stopping"));
     settle();
 
     assertThat(second.outcomes).containsExactly("NOT_READY");
@@ -176,7 +176,7 @@ class LockServiceTest {
 
   @Test
   void waitersThatGiveUpTogetherNeedOneWriteEachOverSeveralTurns() {
-    joinAll(1_001).forEach(client -> client.abandon.run());
+    joinAll(1_001).forEach(client -> client.waiting.abandon());
     int before = requests.writes;
     List<Integer> firstTurn = new ArrayList<>();
     loop.execute(() -> firstTurn.add(requests.writes - before));
@@ -263,7 +263,7 @@ class LockServiceTest {
   private Client campaign(long lease, String value) {
     log.apply(new GrantLease(null, lease, 60_000));
     Client client = new Client();
-    client.abandon = locks.acquire(NAME, lease, KvValue.text(value), Long.MAX_VALUE, client);
+    client.waiting = locks.acquire(NAME, lease, KvValue.text(value), Long.MAX_VALUE, client);
     settle();
     return client;
   }
@@ -294,7 +294,7 @@ class LockServiceTest {
   }
 
   private static final class Client extends Recorder implements LockService.Candidate {
-    Runnable abandon = () -> {};
+    LockService.Waiting waiting;
 
     @Override
     public void succeed(Place place) {

@@ -169,7 +169,7 @@ class PipelineTest {
     client.read(10);
     client.send(put(1));
 
-    service.api.stop().run();
+    service.streams.drain();
     client.send(put(2));
 
     assertThat(client.status).isNull();
@@ -196,14 +196,14 @@ class PipelineTest {
 
   @Test
   void idleStreamEndsWhenTheNodeStops() {
-    service.api.stop().run();
+    service.streams.drain();
 
     assertThat(reasonOf(endOf(client))).isEqualTo("NOT_READY");
   }
 
   @Test
   void streamOpenedDuringTheStopEndsAtOnce() {
-    service.api.stop().run();
+    service.streams.drain();
 
     PipelineClient late = new PipelineClient(service.channel);
 

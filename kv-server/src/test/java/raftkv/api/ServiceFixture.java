@@ -18,17 +18,20 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.etcd.EtcdVersion;
 import raftkv.api.kv.KvServices;
 import raftkv.boot.RequestLayer;
 import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.monitoring.health.HealthMonitor;
 import raftkv.monitoring.health.LocalFacts;
@@ -65,7 +68,8 @@ final class ServiceFixture implements AutoCloseable {
   final KvStateMachine machine = new KvStateMachine();
   final OutboundBudget budget;
   final TimeMarks timeMarks = new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000, 0);
-  final ApiServer.Api api;
+  private final Map<String, Function<Refusal, StatusRuntimeException>> wordings = new HashMap<>();
+  final OpenStreams streams = new OpenStreams(loop, wordings);
   final Errors errors;
   final WatchRegistry watches;
   final KvServiceGrpc.KvServiceBlockingStub kv;
@@ -122,9 +126,13 @@ final class ServiceFixture implements AutoCloseable {
     shared =
         new ApiServer.Shared(
             service, errors, watches, layer.locks(), users, new ApiServer.OpenCalls());
-    api = KvServices.of(node, shared);
-    List<ServerServiceDefinition> services = new ArrayList<>(api.services());
-    services.addAll(EtcdServices.of(node, shared, new EtcdVersion(EtcdVersion.DEFAULT)).services());
+    List<ApiServer.Api> apis =
+        List.of(
+            KvServices.of(node, shared),
+            EtcdServices.of(node, shared, new EtcdVersion(EtcdVersion.DEFAULT)));
+    wordings.putAll(ApiServer.wordingsOf(apis));
+    List<ServerServiceDefinition> services =
+        apis.stream().flatMap(api -> api.services().stream()).toList();
     channel = serve(List.of(), services);
     KvServiceGrpc.KvServiceBlockingStub stub = KvServiceGrpc.newBlockingStub(channel);
     kv = mode == CallMode.UNARY ? stub : stub.withInterceptors(new PipelineInterceptor());
@@ -133,14 +141,13 @@ final class ServiceFixture implements AutoCloseable {
 
   /** Serves a test's own handlers behind the {@link AccessGuard}, which the others run without. */
   ManagedChannel serveWithAccessGuard(ServerServiceDefinition service) {
-    AccessGuard guard =
-        new AccessGuard(node, shared, List.of(api), authenticator, log, () -> false);
+    AccessGuard guard = new AccessGuard(node, shared, wordings, authenticator, log, () -> false);
     return serve(List.of(guard), List.of(service));
   }
 
   private ManagedChannel serve(
       List<GuardedMethods.Guard> guards, List<ServerServiceDefinition> services) {
-    GuardedMethods methods = new GuardedMethods(node, shared, log, guards, services);
+    GuardedMethods methods = new GuardedMethods(node, shared, log, guards, streams, services);
     String name = InProcessServerBuilder.generateName();
     Server server = methods.serve(InProcessServerBuilder.forName(name).directExecutor());
     try {

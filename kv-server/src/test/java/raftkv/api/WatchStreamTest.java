@@ -281,7 +281,7 @@ class WatchStreamTest {
     assertThat(doubtful.end().reason()).isEqualTo("STATE_DIVERGED");
     assertThat(open.end().reason()).isEqualTo("STATE_DIVERGED");
 
-    service.loop.execute(service.watches::stop);
+    service.loop.execute(service.streams::drain);
 
     assertThat(new Client(WatchRequest.newBuilder()).end().reason()).isEqualTo("NOT_READY");
   }

@@ -8,6 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.net.http.Request;
 import raftkv.node.contract.MemberRole;
+import raftkv.node.contract.NodeStatus;
 import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 
@@ -33,14 +34,14 @@ class ProbesTest {
   void checksFollowTheNode(MemberRole role, String condition, String target, String expected) {
     node.with(role, 1).condition = condition;
 
-    assertThat(get(new Probes(false, node.status(), false), target)).isEqualTo(expected + "\n");
+    assertThat(get(new Probes(false, node.status()), target)).isEqualTo(expected + "\n");
   }
 
   @Test
   void verboseListsEachCheck() {
     node.with(MemberRole.VOTER, 1).condition = "no leader";
 
-    assertThat(get(new Probes(false, node.status(), false), "/readyz?verbose").lines())
+    assertThat(get(new Probes(false, node.status()), "/readyz?verbose").lines())
         .containsExactly(
             "503 [+]data_corruption ok",
             "[+]serializable_read ok",
@@ -50,17 +51,30 @@ class ProbesTest {
 
   @Test
   void nodeIsNotReadyWhileItsClientPortIsClosed() {
-    Probes probes = new Probes(false, node.with(MemberRole.VOTER, 1).status(), true);
+    node.with(MemberRole.VOTER, 1).condition = "client port is closed";
+    Probes probes = new Probes(false, node.status());
 
-    assertThat(get(probes, "/readyz")).isEqualTo("503 the client port is closed\n");
+    assertThat(get(probes, "/readyz")).isEqualTo("503 client port is closed\n");
+    assertThat(get(probes, "/readyz/serializable_read")).isEqualTo("200 ok\n");
     assertThat(get(probes, "/livez")).isEqualTo("200 ok\n");
+  }
+
+  @Test
+  void theMeasurementDecidesWhateverTheCondition() {
+    node.with(MemberRole.VOTER, 1).condition = "disk full";
+    node.service = NodeStatus.Service.NONE;
+    assertThat(get(new Probes(false, node.status()), "/readyz")).isEqualTo("503 disk full\n");
+
+    node.condition = "no leader";
+    node.service = NodeStatus.Service.READY;
+    assertThat(get(new Probes(false, node.status()), "/readyz")).isEqualTo("200 no leader\n");
   }
 
   @Test
   void fencedNodeIsCorruptButAlive() {
     node.with(MemberRole.VOTER, 1).condition = "fenced";
     node.fence = new Fence(9, new StateHash(1, 2), new StateHash(3, 4));
-    Probes probes = new Probes(false, node.status(), false);
+    Probes probes = new Probes(false, node.status());
 
     assertThat(get(probes, "/readyz/data_corruption")).isEqualTo("503 fenced\n");
     assertThat(get(probes, "/livez")).isEqualTo("200 ok\n");
@@ -68,9 +82,9 @@ class ProbesTest {
 
   @Test
   void startingNodeIsAliveButAStalledOneIsNot() {
-    assertThat(get(new Probes(true, null, false), "/livez/serializable_read")).startsWith("200");
-    assertThat(get(new Probes(true, null, false), "/readyz/serializable_read")).startsWith("503");
-    assertThat(get(new Probes(false, null, false), "/livez/serializable_read")).startsWith("503");
+    assertThat(get(new Probes(true, null), "/livez/serializable_read")).startsWith("200");
+    assertThat(get(new Probes(true, null), "/readyz/serializable_read")).startsWith("503");
+    assertThat(get(new Probes(false, null), "/livez/serializable_read")).startsWith("503");
   }
 
   private static String get(Probes probes, String target) {

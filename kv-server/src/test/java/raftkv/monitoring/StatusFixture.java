@@ -36,6 +36,7 @@ final class StatusFixture {
   @Nullable NodeId leader = SELF;
   Standing standing = Standing.VOTER;
   String condition = "";
+  NodeStatus.@Nullable Service service;
   @Nullable Fence fence;
   int spareVoters;
   String changeBlocker = "";
@@ -66,6 +67,12 @@ final class StatusFixture {
     return this;
   }
 
+  private NodeStatus.Service usualService() {
+    return Condition.parse(condition).isServing()
+        ? NodeStatus.Service.READY
+        : NodeStatus.Service.NONE;
+  }
+
   NodeStatus status() {
     int voters = (int) members.stream().filter(member -> member.role().isInQuorum()).count();
     return new NodeStatus(
@@ -74,6 +81,7 @@ final class StatusFixture {
         StateHash.EMPTY,
         "",
         Condition.parse(condition),
+        service == null ? usualService() : service,
         fence,
         0,
         NodeStatus.LeaderStatus.NONE,

@@ -86,7 +86,7 @@ class StreamControlTest {
     assertThat(usedBytes()).isLessThan(RESPONSE_BYTES / 10);
     assertThat(cancelled).isDone();
     call.request(1);
-    assertThat(closed.get().getCode()).isEqualTo(Status.Code.CANCELLED);
+    assertThat(closed.get().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
   }
 
   @Test

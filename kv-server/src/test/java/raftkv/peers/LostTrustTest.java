@@ -58,6 +58,30 @@ class LostTrustTest {
   }
 
   @Test
+  void aRenewalRedialsTheLinksOneAtATimeAndLeavesClientsAlone() throws Exception {
+    ExternalCa root = ExternalCa.root("root");
+    try (Node node = new Node(1, nodeOf(root, Usage.BOTH));
+        Node peer = new Node(2, nodeOf(root, Usage.BOTH))) {
+      Iterator<?> ofClient = peer.streamFrom(node);
+      node.streamFrom(peer);
+      node.streamFrom(peer);
+      node.netty.closeUntrusted();
+      node.netty.renew(nodeOf(root, Usage.BOTH));
+      node.streamFrom(peer);
+
+      for (int left : List.of(3, 2, 1, 1)) {
+        Awaitility.await()
+            .pollDelay(Duration.ZERO)
+            .until(() -> peer.netty.connections().clients() == left);
+        node.netty.closeUntrusted();
+      }
+
+      node.health.setStatus("", ServingStatus.NOT_SERVING);
+      assertThat(ofClient).hasNext();
+    }
+  }
+
+  @Test
   void restrictionsOfACaApplyInBothDirections() throws Exception {
     ExternalCa root = ExternalCa.root("root");
     try (Node node = new Node(1, nodeOf(root, Usage.BOTH));

@@ -81,7 +81,7 @@ class SampleConfigTest {
 
   private static boolean isServing(Server server) {
     CompletableFuture<Boolean> serving = new CompletableFuture<>();
-    server.requests().status(status -> serving.complete(status.isServing()));
+    server.requests().status(status -> serving.complete(status.isReady()));
     return serving.join();
   }
 

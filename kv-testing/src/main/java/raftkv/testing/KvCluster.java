@@ -360,7 +360,9 @@ public final class KvCluster implements AutoCloseable {
   }
 
   private static boolean isReady(EmbeddedNode.State state) {
-    return state.status().isServing() && state.hasNewestLevel() && !state.isClientPortClosed();
+    return state.status().isReady()
+        && state.status().condition().isServing()
+        && state.hasNewestLevel();
   }
 
   /** Polls the states of all running nodes until the function finds a node's id in them. */

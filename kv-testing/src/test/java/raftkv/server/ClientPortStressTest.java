@@ -143,8 +143,7 @@ final class ClientPortStressTest {
     try {
       KVGrpc.newBlockingStub(channel).range(RangeRequest.newBuilder().setKey(END).build());
     } catch (StatusRuntimeException stoppedOrOverloaded) {
-      assertThat(stoppedOrOverloaded.getStatus().getCode())
-          .isIn(Status.Code.UNAVAILABLE, Status.Code.CANCELLED);
+      assertThat(stoppedOrOverloaded.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     }
   }
 

@@ -143,6 +143,16 @@ final class ClientPortTest {
   }
 
   @Test
+  void aMappedPortIsAdvertised() {
+    cluster =
+        Internals.withClientPorts(
+                Internals.clusterIn(directory, 1).options("--advertise-client-port", "30201"))
+            .start();
+
+    assertThat(clientUrls(cluster.channel(1))).containsExactly("127.0.0.1:30201");
+  }
+
+  @Test
   void portThatIsTakenFailsTheStart() throws IOException {
     cluster = Internals.withClientPorts(Internals.clusterIn(directory, 1)).build();
     try (ServerSocket taken =

@@ -133,7 +133,7 @@ final class MemberAddressesTest {
   void copyOfADataDirectoryExitsAndLeavesTheClusterAlone() throws Exception {
     startFounder(1);
     startFounder(2);
-    patiently().until(() -> status(1).isServing() && status(2).isServing());
+    patiently().until(() -> status(1).isReady() && status(2).isReady());
     cluster.stop(1);
     Path copy = Files.createDirectories(directory.resolve("drill")).resolve("node1");
     try (Stream<Path> files = Files.walk(directory.resolve("node1"))) {
@@ -142,7 +142,7 @@ final class MemberAddressesTest {
       }
     }
     startFounder(1);
-    patiently().until(() -> status(1).isServing() && status(2).isServing());
+    patiently().until(() -> status(1).isReady() && status(2).isReady());
 
     try (KvCluster drill = Internals.clusterIn(copy.getParent(), 1).build()) {
       drill.startNode(1, "--peers", "2=" + address(2));
@@ -151,7 +151,7 @@ final class MemberAddressesTest {
       assertThatThrownBy(drill::checkFailures)
           .hasMessageContaining("exit code " + ExitCode.IDENTITY.code());
     }
-    assertThat(status(1).isServing()).isTrue();
+    assertThat(status(1).isReady()).isTrue();
   }
 
   private void startFounder(int id) {

@@ -96,14 +96,14 @@ final class PacedRangeTest {
   }
 
   @Test
-  void compactionFailsAListThatStillNeedsItsRevision() {
+  void compactionFailsAListSoThatStockClientsRetryIt() {
     Reader stalled = new Reader(connect(true), ALL);
 
     put(0, value(0));
     long revision = put(0, value(0));
     kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
 
-    assertThat(stalled.finish().getDescription()).contains("compacted");
+    assertThat(stalled.finish().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(stalled.response).isNotDone();
   }
 

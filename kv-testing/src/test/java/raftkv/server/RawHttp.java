@@ -55,7 +55,12 @@ final class RawHttp implements AutoCloseable {
     }
     request.append("Content-Length: ").append(body.getBytes(StandardCharsets.UTF_8).length);
     request.append("\r\n\r\n").append(body);
-    socket.getOutputStream().write(request.toString().getBytes(StandardCharsets.UTF_8));
+    return send(request.toString());
+  }
+
+  /** Sends any part of a request. */
+  RawHttp send(String text) throws IOException {
+    socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
     return this;
   }
 

@@ -197,7 +197,16 @@ final class OutageDrill {
             Math.min(raft.appliedIndex(), raft.durableIndex()),
             raft.counts());
     return new NodeReport(
-        "", 0, status.condition(), replication, "", null, 0, BackupStatus.NONE, false, false);
+        "",
+        0,
+        status.condition(),
+        replication,
+        "",
+        null,
+        0,
+        BackupStatus.NONE,
+        false,
+        status.isReady());
   }
 
   private void repair() {

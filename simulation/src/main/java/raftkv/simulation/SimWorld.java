@@ -337,6 +337,8 @@ public final class SimWorld {
     Xoshiro256 forkRandom = new Xoshiro256(endingRandom.nextLong());
     if (levelThree != null && forkRandom.nextBoolean()) {
       new ForkDrill(this, forkRandom).run();
+    } else if (levelThree != null) {
+      new ReadinessDrill(this, forkRandom).run();
     }
   }
 

@@ -182,6 +182,9 @@ final class StatusRows {
   private static String notes(StatusResponse status) {
     List<String> notes = new ArrayList<>();
     notes.add(condition(status));
+    if (status.hasReady() && !status.getReady() && Conditions.isServing(status.getCondition())) {
+      notes.add("not ready");
+    }
     int maxClients = status.getMaxClientConnections();
     if (maxClients > 0 && status.getClientConnections() >= maxClients) {
       notes.add("refuses new clients, " + maxClients + " are connected");

@@ -29,6 +29,10 @@ public record Condition(Kind kind, String detail) {
     OUT_OF_DESCRIPTORS(Shortage.DESCRIPTORS.condition()),
     OUT_OF_MEMORY(Shortage.MEMORY.condition()),
     DISK_HANGS("disk hangs"),
+    /** The node does not serve, and knows no reason. */
+    READS_TIME_OUT("reads time out"),
+    /** The node serves, and is about to open its client port, or cannot. */
+    PORT_CLOSED("client port is closed"),
     NO_LEADER("no leader"),
     /** A follower does not hear from its leader, or a leader from its quorum. */
     NO_CONTACT("no contact with the leader"),
@@ -116,7 +120,7 @@ public record Condition(Kind kind, String detail) {
     return kind == Kind.HEALTHY;
   }
 
-  /** Whether the node serves clients, although it may refuse new writes or damaged values. */
+  /** Whether this condition lets a node serve, although it may refuse writes or damaged values. */
   public boolean isServing() {
     return isHealthy() || isShortage() || kind == Kind.STORE_FULL || kind == Kind.VALUES_DAMAGED;
   }
@@ -126,9 +130,9 @@ public record Condition(Kind kind, String detail) {
     return kind == Kind.DISK_FULL || kind == Kind.OUT_OF_DESCRIPTORS || kind == Kind.OUT_OF_MEMORY;
   }
 
-  /** Whether the node would catch up if its disk had more space. */
-  public boolean lacksSpaceForSnapshot() {
-    return kind == Kind.RECOVERING && detail.startsWith(NO_SPACE);
+  /** Whether the node has a state to read, although it may be old. */
+  public boolean allowsStaleReads() {
+    return isServing() || lacksLeader() || kind == Kind.READS_TIME_OUT || kind == Kind.PORT_CLOSED;
   }
 
   /** On a leader: whether it has lost contact with its quorum. */

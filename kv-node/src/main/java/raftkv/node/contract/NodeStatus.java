@@ -19,6 +19,8 @@ import raftkv.raft.NodeView;
  *     replica, to compare it
  * @param levelHeldBack on the leader: why it does not raise the level of the state, although its
  *     program knows a newer one; else empty
+ * @param condition the most important problem, which explains {@code service} but does not decide
+ *     it
  * @param fence the durable fence of this replica, or null
  * @param contactAgeNanos on the leader: the time since a majority last answered; on other nodes:
  *     the time since the last message from the leader; -1 if there was none
@@ -37,6 +39,7 @@ public record NodeStatus(
     StateHash stateHash,
     String levelHeldBack,
     Condition condition,
+    Service service,
     @Nullable Fence fence,
     long contactAgeNanos,
     LeaderStatus leaders,
@@ -67,9 +70,18 @@ public record NodeStatus(
     return raft.counts() ? "member" : "learner";
   }
 
-  /** Whether the health service reports the node as serving. */
-  public boolean isServing() {
-    return condition.isServing();
+  /** What the node's own reads have shown (safety rule 2.6). */
+  public enum Service {
+    /** Its linearizable reads do not complete in time, or its disk hangs. */
+    NONE,
+    /** It serves, but is draining or has a closed client port. */
+    CLOSED,
+    READY
+  }
+
+  /** Whether clients should use this node. Every readiness probe reports this. */
+  public boolean isReady() {
+    return service == Service.READY;
   }
 
   /** Whether the store or the disk is full, so that only deletes are accepted. */

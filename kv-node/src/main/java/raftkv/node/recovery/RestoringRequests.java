@@ -146,6 +146,7 @@ final class RestoringRequests implements Requests {
         StateHash.EMPTY,
         "",
         condition.get(),
+        NodeStatus.Service.NONE,
         null,
         -1,
         NodeStatus.LeaderStatus.NONE,

@@ -8,15 +8,19 @@ import raftkv.node.contract.ReadRequest.Consistency;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.PendingRequest;
+import raftkv.node.turn.PendingRequests;
 
 /** A read that is not answered yet. Owned by the loop. */
 final class ReadCall extends PendingRequest<Long> {
+  final PendingRequests<Long, ReadCall> owner;
   private final ReadRequest request;
   private @Nullable ReadBatch batch;
   private IndexWaiters.@Nullable Place place;
 
-  ReadCall(ReadRequest request, Consumer<Outcome<Long>> answer) {
+  ReadCall(
+      PendingRequests<Long, ReadCall> owner, ReadRequest request, Consumer<Outcome<Long>> answer) {
     super(answer);
+    this.owner = owner;
     this.request = request;
   }
 

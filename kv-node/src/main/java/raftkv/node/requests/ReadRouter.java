@@ -41,10 +41,16 @@ public final class ReadRouter {
   /** How long a stale read waits for a catch-up, before its client tries another node. */
   private static final long CATCH_UP_WAIT_NANOS = 2_000_000_000L;
 
+  /** More than can begin within the deadline of the first. */
+  private static final int MAX_PROBES = 16;
+
   private final NodeContext context;
   private final StateMachine machine;
   private final IndexWaiters applied;
   private final PendingRequests<Long, ReadCall> requests;
+
+  /** The node's own reads, which neither count against the clients' limit nor suffer from it. */
+  private final PendingRequests<Long, ReadCall> probes;
 
   /** Reads that were not given to the core yet, or must be given to it again. */
   private ReadBatch unasked = new ReadBatch();
@@ -64,16 +70,29 @@ public final class ReadRouter {
     this.machine = machine;
     this.applied = applied;
     this.requests = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
+    this.probes =
+        new PendingRequests<>(
+            context, new PendingRequests.Limit("probes", MAX_PROBES), this::onDeadline);
   }
 
   public void begin(ReadRequest request, Consumer<Outcome<Long>> answer) {
-    ReadCall call = new ReadCall(request, answer);
+    begin(requests, request, answer);
+  }
+
+  /** Begins a linearizable read of the node itself. */
+  public void probe(long deadlineNanos, Consumer<Outcome<Long>> answer) {
+    begin(probes, new ReadRequest(new ReadRequest.Linearizable(), deadlineNanos), answer);
+  }
+
+  private void begin(
+      PendingRequests<Long, ReadCall> table, ReadRequest request, Consumer<Outcome<Long>> answer) {
+    ReadCall call = new ReadCall(table, request, answer);
     Stale stale = call.stale();
     long deadline =
         stale != null && waitsForCatchUp(stale)
             ? Math.min(request.deadlineNanos(), context.now() + CATCH_UP_WAIT_NANOS)
             : request.deadlineNanos();
-    if (!requests.admit(call, deadline)) {
+    if (!table.admit(call, deadline)) {
       return;
     }
     Fence reportable = context.reportable();
@@ -125,10 +144,7 @@ public final class ReadRouter {
 
   /** Whether there are reads that the core can be asked about now. */
   boolean mayAsk() {
-    // A node with a partial state asks even if no client does.
-    boolean asksForItself =
-        context.awaitsReadIndex() && asked.isEmpty() && context.refusal() == null;
-    return (!unasked.isEmpty() || asksForItself)
+    return !unasked.isEmpty()
         && asked.size() < MAX_ASKED
         && context.mayGiveResults()
         && context.raft.leader() != null;
@@ -298,7 +314,7 @@ public final class ReadRouter {
   }
 
   private void finish(ReadCall call, Outcome<Long> outcome) {
-    if (!requests.remove(call)) {
+    if (!call.owner.remove(call)) {
       return;
     }
     leaveWaiters(call);

@@ -190,7 +190,7 @@ public final class WriteRouter {
   }
 
   private void lead(WriteCall call) {
-    if (context.isStopping() || context.isFenced()) {
+    if (context.isFenced()) {
       // Leadership is being transferred to another node.
       await(call);
     } else {

@@ -54,7 +54,8 @@ public final class DiskWatch {
     return ageNanos() > Math.max(context.config.diskHangNanos(), patience.nanos());
   }
 
-  private long ageNanos() {
+  /** For how long the disk has had work, and finished none. */
+  public long ageNanos() {
     return isBusy ? context.awakeNanos() - busySinceAwakeNanos : 0;
   }
 

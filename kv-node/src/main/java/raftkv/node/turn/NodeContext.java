@@ -66,6 +66,7 @@ public final class NodeContext {
   private boolean diskHangs;
   private boolean levelRises;
   private @Nullable Shortage shortage;
+  private boolean draining;
   private boolean stopping;
   private boolean ended;
   private @Nullable ClusterId clusterId;
@@ -342,6 +343,16 @@ public final class NodeContext {
     return shortage == Shortage.ROOM;
   }
 
+  /** The process is going to end: it is unready, but serves the clients that are still there. */
+  public void drain() {
+    draining = true;
+  }
+
+  public boolean isDraining() {
+    return draining;
+  }
+
+  /** The draining node no longer wants to lead. */
   public void stop() {
     stopping = true;
   }
@@ -411,7 +422,7 @@ public final class NodeContext {
   /** Why this node reaches no leader; null if it does, or if there may be just an election. */
   @Nullable
   public Condition notReady() {
-    if (stopping) {
+    if (draining) {
       return new Condition(Kind.STOPPING);
     }
     if (absence != null) {

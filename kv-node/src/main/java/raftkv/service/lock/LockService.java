@@ -28,6 +28,15 @@ public final class LockService {
     void keyDeleted();
   }
 
+  /** A call of {@link #acquire}. Its methods do nothing once the call has its outcome. */
+  public interface Waiting {
+    /** The caller has gone, so its key is withdrawn. */
+    void abandon();
+
+    /** Ends the call, but keeps its key for a retry through another node. */
+    void refuse(Refusal refusal);
+  }
+
   /** Receives the leaders of an election. */
   public interface LeaderSink extends Requester {
     /**
@@ -64,13 +73,12 @@ public final class LockService {
    *
    * @param value the value of a campaign; null for a lock
    * @param deadlineNanos for joining only
-   * @return abandons the call; does nothing after its outcome
    */
-  public Runnable acquire(
+  public Waiting acquire(
       Bytes name, long lease, @Nullable KvValue value, long deadlineNanos, Candidate candidate) {
     Waiter waiter = new Waiter(lines, name, lease, candidate);
     waiter.enter(value, deadlineNanos);
-    return waiter::abandon;
+    return waiter;
   }
 
   /**

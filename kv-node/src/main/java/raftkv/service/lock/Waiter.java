@@ -30,7 +30,7 @@ import raftkv.state.model.Txn;
  * free needs none: the write that has just entered the line proves as much. A call that is refused
  * keeps its key, and with it the place for a retry through another node.
  */
-final class Waiter implements Lines.Task {
+final class Waiter implements Lines.Task, LockService.Waiting {
   private final Lines lines;
   private final Bytes name;
   private final Bytes key;
@@ -49,6 +49,7 @@ final class Waiter implements Lines.Task {
 
   private boolean requestInFlight;
   private long withdrawByNanos;
+  private boolean keepsKey;
 
   private record Position(WaitingLine line, Place own) {}
 
@@ -77,6 +78,9 @@ final class Waiter implements Lines.Task {
   }
 
   private void onEntered(KvAnswer result) {
+    if (keepsKey) {
+      return;
+    }
     isCurrent = lines.machine.appliedIndex() >= ((Txn.Done) result).index();
     Place own = LockCommands.entered(key, result);
     WaitingLine line = lines.open(name);
@@ -85,7 +89,8 @@ final class Waiter implements Lines.Task {
     lines.wake(this);
   }
 
-  void abandon() {
+  @Override
+  public void abandon() {
     if (candidate != null) {
       candidate = null;
       withdrawByNanos = lines.loop.nowNanos() + RequestDeadline.DEFAULT_NANOS;
@@ -163,6 +168,7 @@ final class Waiter implements Lines.Task {
 
   @Override
   public void refuse(Refusal refusal) {
+    keepsKey = candidate != null;
     finish(caller -> caller.refuse(refusal.withFate(Refusal.Fate.UNKNOWN)));
   }
 

@@ -46,7 +46,6 @@ public final class WatchRegistry {
   private final Queue<Set<ClientWatch>> closing = new ArrayDeque<>();
 
   private long rightsRevision;
-  private boolean stopped;
   private @Nullable Refusal suspension;
   private boolean serving;
   private boolean wakeInFlight;
@@ -88,12 +87,6 @@ public final class WatchRegistry {
     return watches.count();
   }
 
-  /** Ends all streams and feeds, including future ones, so that clients move to another node. */
-  public void stop() {
-    stopped = true;
-    endAll(Refusal.notReady("stopping"));
-  }
-
   /** Whether this node has stopped serving because it is not a member (safety rule 13.17). */
   public boolean isSuspended() {
     return suspension != null;
@@ -105,12 +98,10 @@ public final class WatchRegistry {
   }
 
   private void endIfSuspended() {
-    if (suspension != null) {
-      endAll(suspension);
+    Refusal refusal = suspension;
+    if (refusal == null) {
+      return;
     }
-  }
-
-  private void endAll(Refusal refusal) {
     for (Subscriber subscriber : List.copyOf(open)) {
       if (open.contains(subscriber)) {
         subscriber.end(refusal);
@@ -120,9 +111,7 @@ public final class WatchRegistry {
 
   void register(Subscriber subscriber) {
     open.add(subscriber);
-    if (stopped) {
-      loop.execute(this::stop);
-    } else if (isSuspended()) {
+    if (isSuspended()) {
       loop.execute(this::endIfSuspended);
     }
   }
@@ -156,7 +145,7 @@ public final class WatchRegistry {
 
   /** Gives the subscriber a place in the rotation. */
   void enqueue(Subscriber subscriber) {
-    if (!stopped && open.contains(subscriber)) {
+    if (open.contains(subscriber)) {
       ready.add(subscriber);
     }
   }

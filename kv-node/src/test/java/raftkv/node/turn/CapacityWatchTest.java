@@ -30,7 +30,7 @@ class CapacityWatchTest {
     cluster.pass(1_000);
     assertThat(cluster.leaderNow()).isSameAs(leader);
     assertThat(old.status().condition().text()).isEqualTo("disk full");
-    assertThat(old.status().isServing()).isTrue();
+    assertThat(old.status().isReady()).isTrue();
     assertThat(cluster.await(leader.transfer(old.id)))
         .isEqualTo(Outcome.refused(Refusal.noTarget()));
   }
@@ -106,7 +106,7 @@ class CapacityWatchTest {
         .isEqualTo(Outcome.refused(Refusal.overloaded("a node's files: too many open files")));
     assertThat(refused.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
     assertThat(leader.status().condition().text()).isEqualTo("too many open files");
-    assertThat(leader.status().isServing()).isTrue();
+    assertThat(leader.status().isReady()).isTrue();
     cluster.running().forEach(node -> node.probe.room = LogCapacity.FREE);
     cluster.pass(1_000);
     assertThat(cluster.await(cluster.leaderNow().write("x=1"))).matches(Outcome::isDone);

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
+import raftkv.api.GuardedCall;
 import raftkv.api.LeaseIds;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
@@ -31,7 +32,8 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
   private final Call<A> call;
   private final Response<A> response;
   private long lease;
-  private Runnable abandon = () -> {};
+  private LockService.@Nullable Waiting waiting;
+  private boolean isDrained;
 
   /** Builds the response. It should not keep the request, whose value may be large. */
   interface Response<A> {
@@ -43,7 +45,23 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
     this.stream = (ServerCallStreamObserver<A>) observer;
     this.call = node.lockCall(null, observer);
     this.response = response;
-    stream.setOnCancelHandler(() -> abandon.run());
+    stream.setOnCancelHandler(this::onCancel);
+    GuardedCall.current().onDrain(this::onDrain);
+  }
+
+  private void onCancel() {
+    if (waiting != null) {
+      waiting.abandon();
+    }
+  }
+
+  private void onDrain(Refusal refusal) {
+    isDrained = true;
+    if (waiting == null) {
+      refuse(refusal);
+    } else {
+      waiting.refuse(refusal);
+    }
   }
 
   /** See {@link LockService#acquire}. A lease of 0 asks for a new one. */
@@ -53,8 +71,8 @@ final class AcquireCall<A extends MessageLite> implements LockService.Candidate 
     lease = requestedLease != 0 ? requestedLease : LeaseIds.next(now);
     Runnable acquire =
         () -> {
-          if (!stream.isCancelled()) {
-            abandon = locks.acquire(name, lease, value, deadline, this);
+          if (!stream.isCancelled() && !isDrained) {
+            waiting = locks.acquire(name, lease, value, deadline, this);
           }
         };
     if (requestedLease != 0) {

@@ -27,7 +27,7 @@ public final class EtcdServices {
             new AuthCalls(node, shared.users()).bindService(),
             new LockCalls(node, shared.locks()).bindService(),
             new ElectionCalls(node, shared.locks()).bindService());
-    return new ApiServer.Api(services, () -> {}, EtcdErrors::of);
+    return new ApiServer.Api(services, EtcdErrors::of);
   }
 
   private static List<ServerServiceDefinition> guarded(

@@ -7,6 +7,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import raftkv.api.GuardedCall;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
@@ -57,6 +58,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private boolean halfClosed;
   private boolean ended;
 
+  /** Set when the port drains. The stream ends with it once its window is answered. */
+  private @Nullable Refusal last;
+
   KeepAliveStream(
       EtcdNode node,
       Registry registry,
@@ -68,6 +72,12 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     registry.open.add(this);
     responses.setOnCancelHandler(this::end);
     responses.disableAutoRequest();
+    GuardedCall.current()
+        .onDrain(
+            refusal -> {
+              last = refusal;
+              advance();
+            });
     advance();
   }
 
@@ -108,7 +118,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     if (halfClosed && window.isEmpty()) {
       end();
       responses.onCompleted();
-    } else if (hasSpace && !requested) {
+    } else if (last != null && window.isEmpty()) {
+      end();
+      failures.refuse(last);
+    } else if (last == null && hasSpace && !requested) {
       requested = true;
       responses.request(1);
     }

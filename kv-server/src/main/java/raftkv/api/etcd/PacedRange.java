@@ -134,9 +134,17 @@ final class PacedRange implements Responder<PacedRange.Page> {
     send(page.fields, page.rest);
   }
 
+  /**
+   * Go's client reports any status in mid-message as an unexpected EOF, and gives up. After a lost
+   * connection it retries, and gets a newer revision or the error. Only damage would recur.
+   */
   @Override
   public void refuse(Refusal refusal) {
-    call.refuse(refusal);
+    if (refusal.reason() == Refusal.Reason.VALUE_DAMAGED) {
+      call.refuse(refusal);
+    } else {
+      guarded.reset(refusal.sentence());
+    }
   }
 
   @Override

@@ -46,7 +46,7 @@ final class EtcdPages {
     if (status.isOutOfSpace() && !ignoresSpace) {
       return "ALARM NOSPACE";
     }
-    if (local || status.isServing()) {
+    if (local || status.isReady()) {
       return "";
     }
     return status.raft().leader() == null ? "RAFT NO LEADER" : status.condition().text();

@@ -27,10 +27,11 @@ final class HealthMessages {
   private HealthMessages() {}
 
   static NodeReport report(StatusResponse status) {
+    Condition condition = Condition.parse(status.getCondition());
     return new NodeReport(
         status.getVersion(),
         status.getUptimeMs(),
-        Condition.parse(status.getCondition()),
+        condition,
         new NodeReport.Replication(
             status.getRole() == Role.ROLE_LEADER,
             status.getTerm(),
@@ -42,7 +43,9 @@ final class HealthMessages {
         status.getCertificateEndMs(),
         backups(status),
         status.getAuthEnabled() && !status.getTlsRequired(),
-        status.getClientPortClosed());
+        status.hasReady()
+            ? status.getReady()
+            : condition.isServing() && !status.getClientPortClosed());
   }
 
   private static BackupStatus backups(StatusResponse status) {

@@ -29,7 +29,6 @@ public final class KvServices {
         List.of(
             ServiceMethods.changed(kv, method -> guardedIfWatch(method, guard)),
             new ClusterCalls(node, data, shared.open()).bindService()),
-        pipelines::stop,
         refusal -> shared.errors().ofWrite(refusal, node.requests()::header));
   }
 

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Errors;
+import raftkv.api.GuardedCall;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
@@ -27,8 +28,6 @@ final class Pipelines {
 
   private final Set<PipelineStream> open = new LinkedHashSet<>();
 
-  private boolean stopped;
-
   /** Why this node does not serve while it is not a member. */
   private @Nullable Refusal suspension;
 
@@ -44,6 +43,7 @@ final class Pipelines {
   StreamObserver<PipelineFrame> open(ServerCallStreamObserver<PipelineResponse> observer) {
     PipelineStream stream = new PipelineStream(this, observer, endNanos());
     open.add(stream);
+    GuardedCall.current().onDrain(refusal -> end(stream, refusal));
     stream.begin();
     endIfNotServing(stream);
     return stream;
@@ -62,22 +62,19 @@ final class Pipelines {
     open.remove(stream);
   }
 
-  /** Stops reading. Each stream ends once the calls it has read are answered. */
-  void stop() {
-    stopped = true;
-    List.copyOf(open).forEach(this::endIfNotServing);
-  }
-
   private void onSuspension(@Nullable Refusal refusal) {
     suspension = refusal;
     List.copyOf(open).forEach(this::endIfNotServing);
   }
 
   private void endIfNotServing(PipelineStream stream) {
-    Refusal refusal = stopped ? Refusal.notReady("stopping") : suspension;
-    if (refusal != null) {
-      stream.end(errors.ofWrite(refusal, requests::header));
+    if (suspension != null) {
+      end(stream, suspension);
     }
+  }
+
+  private void end(PipelineStream stream, Refusal refusal) {
+    stream.end(errors.ofWrite(refusal, requests::header));
   }
 
   Requests requests() {

@@ -33,6 +33,7 @@ record StatusMessages(ApiServer.Node node) {
             .setIncarnation(raft.incarnation().toString())
             .setCounts(raft.counts())
             .setCondition(status.condition().text())
+            .setReady(status.isReady())
             .setFenced(status.fence() != null)
             .setSnapshotIndex(status.snapshots().lastIndex())
             .setSnapshotBytes(status.snapshots().lastBytes())

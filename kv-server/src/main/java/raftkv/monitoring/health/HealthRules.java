@@ -129,7 +129,7 @@ public final class HealthRules {
       problems.add(new Problem(Kind.NO_QUORUM, null, "no quorum: " + count));
       return false;
     }
-    if (observation.reports().stream().noneMatch(report -> report.condition().isServing())) {
+    if (observation.reports().stream().noneMatch(NodeReport::takesClients)) {
       problems.add(new Problem(Kind.NO_QUORUM, null, "no member is serving requests"));
       return false;
     }
@@ -190,7 +190,10 @@ public final class HealthRules {
   private void checkCondition(MemberStatus member, NodeReport report, boolean available) {
     Condition condition = report.condition();
     if (condition.kind() == Condition.Kind.DISK_FULL) {
-      add(Kind.DISK_FULL, member, " is out of disk space");
+      add(
+          Kind.DISK_FULL,
+          member,
+          " is out of disk space" + (report.isReady() ? "" : ", and not ready"));
     } else if (!condition.isHealthy()
         && condition.kind() != Condition.Kind.STORE_FULL
         && (available || !condition.lacksLeader())) {

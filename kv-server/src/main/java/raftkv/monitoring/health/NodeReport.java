@@ -11,7 +11,7 @@ import raftkv.node.contract.Condition;
  * @param certificateEndMillis when its certificate expires, in Unix time; 0 if none is known
  * @param backups what it knows about the cluster's backups
  * @param acceptsPlaintextPasswords whether authentication is on, but clients need not use TLS
- * @param isClientPortClosed false if it has no client port
+ * @param isReady as it has measured, or for an earlier release as its condition implies
  */
 public record NodeReport(
     String version,
@@ -23,15 +23,15 @@ public record NodeReport(
     long certificateEndMillis,
     BackupStatus backups,
     boolean acceptsPlaintextPasswords,
-    boolean isClientPortClosed) {
-  /** Whether clients that leave another node would be served here. */
-  public boolean takesClients() {
-    return condition.isServing() && !isClientPortClosed;
+    boolean isReady) {
+  /** Stricter than ready, which outlasts an election. */
+  boolean takesClients() {
+    return isReady && condition.isServing();
   }
 
   /** Whether it serves and can append to its log, so that it can stand in for a failed voter. */
   boolean isWorking() {
-    return condition.isServing() && !condition.isShortage();
+    return takesClients() && !condition.isShortage();
   }
 
   /**

@@ -23,6 +23,7 @@ import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.Http1Reservation;
 import raftkv.raft.Check;
 
@@ -39,7 +40,7 @@ import raftkv.raft.Check;
  * <p>After a rejected or pipelined request, all input is discarded and the connection ends with the
  * current response.
  */
-final class HttpConnection extends ChannelDuplexHandler {
+final class HttpConnection extends ChannelDuplexHandler implements Dismissal.Protocol {
 
   private static final Logger LOG = LogManager.getLogger("raftkv.http");
 
@@ -291,11 +292,22 @@ final class HttpConnection extends ChannelDuplexHandler {
     return channel.eventLoop().ticker().nanoTime();
   }
 
+  /** HTTP/1.1 can say so only in a response, so an idle connection stays for one more request. */
+  @Override
+  public void announceEnd() {
+    keepAlive = false;
+  }
+
+  @Override
+  public boolean hasCalls() {
+    return exchange != null || receiving;
+  }
+
   /** Closes gracefully, as gRPC's handler does: the current request still gets its response. */
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise closed) {
     keepAlive = false;
-    if (exchange == null && !receiving) {
+    if (!hasCalls()) {
       var unused = context.close(closed);
     } else {
       var unused = channel.closeFuture().addListener(done -> closed.trySuccess());

@@ -9,6 +9,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.InboundControl;
 
 /** The HTTP connections of one port. */
@@ -73,15 +74,9 @@ public final class HttpServer {
     HttpConnection connection = new HttpConnection(channel, limits, handler, budget, wallMillis);
     channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
     channel.pipeline().addLast(new RequestDecoder(limits, connection), connection);
+    Dismissal.register(channel, connection);
     connections.put(channel, connection);
     var unused = channel.closeFuture().addListener(closed -> connections.remove(channel));
-  }
-
-  /** Closes idle connections now, and the others after their current response. */
-  public void drain() {
-    for (Channel channel : List.copyOf(connections.keySet())) {
-      var unused = channel.close();
-    }
   }
 
   private void checkTimeouts() {

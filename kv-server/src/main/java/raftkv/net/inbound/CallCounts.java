@@ -24,6 +24,10 @@ final class CallCounts {
     return streams == 0 && shortCalls == 0;
   }
 
+  boolean hasShortCalls() {
+    return shortCalls > 0;
+  }
+
   int streams() {
     return streams;
   }

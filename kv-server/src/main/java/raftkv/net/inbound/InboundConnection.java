@@ -13,13 +13,15 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2FrameListenerDecor
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Headers;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Settings;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
+import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateEvent;
+import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateHandler;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.raft.Bytes;
 
 /** Intercepts the HTTP/2 frames of one connection on their way to gRPC. */
-final class InboundConnection extends Http2FrameListenerDecorator {
+final class InboundConnection extends Http2FrameListenerDecorator implements Dismissal.Protocol {
   /** For members' streams, and for the connection itself, whose window gRPC refills on arrival. */
   static final int FULL_WINDOW_BYTES = 8 << 20;
 
@@ -54,6 +56,19 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     handler.decoder().frameListener(connection);
     handler.connection().addListener(connection.new StreamEnds());
     connection.setWindow(handler.connection().connectionStream(), FULL_WINDOW_BYTES, false);
+    context.pipeline().addBefore(context.name(), null, new Silence());
+    Dismissal.register(context.channel(), connection);
+  }
+
+  /** gRPC sends GOAWAY, and accepts calls until the client has confirmed it. */
+  @Override
+  public void announceEnd() {
+    var unused = context.channel().close();
+  }
+
+  @Override
+  public boolean hasCalls() {
+    return !calls.isEmpty();
   }
 
   @Override
@@ -160,7 +175,10 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     flushLater();
   }
 
-  /** Cancels a call for both its handler and its client. */
+  /**
+   * Cancels a call for its handler, and frees its unsent data. The client learns of it when the
+   * connection closes, which waits for its short calls, but not for its other streams.
+   */
   void reset(Http2Stream stream) {
     if (stream.state() == Http2Stream.State.CLOSED) {
       return;
@@ -170,11 +188,9 @@ final class InboundConnection extends Http2FrameListenerDecorator {
     } catch (Http2Exception failure) {
       handler.onError(context, false, failure);
     }
-    var unused =
-        handler.resetStream(context, stream.id(), Http2Error.CANCEL.code(), context.newPromise());
-    // Netty would keep unsent data until the reset is written, which a full socket delays.
-    stream.close();
-    flushLater();
+    // Otherwise Netty would reset the stream, for the data that it can no longer send.
+    stream.resetSent().close();
+    Dismissal.begin(context.channel(), self -> calls.hasShortCalls());
   }
 
   /** Sends bytes on a stream, bypassing gRPC, and runs {@code written} unless it ends first. */
@@ -219,6 +235,28 @@ final class InboundConnection extends Http2FrameListenerDecorator {
   @Override
   public String toString() {
     return String.valueOf(context.channel().remoteAddress());
+  }
+
+  /**
+   * Closes the socket of a client that has missed gRPC's ping, for which gRPC would reset its
+   * streams. The time is counted in steps, so that a pause of this process does not use it up.
+   */
+  private static final class Silence extends IdleStateHandler {
+    private static final int STEP_SECONDS = 10;
+
+    private int silentSeconds;
+
+    Silence() {
+      super(STEP_SECONDS, 0, 0);
+    }
+
+    @Override
+    protected void channelIdle(ChannelHandlerContext context, IdleStateEvent event) {
+      silentSeconds = (event.isFirst() ? 0 : silentSeconds) + STEP_SECONDS;
+      if (silentSeconds > InboundControl.PING_SECONDS) {
+        Dismissal.cutOff(context.channel());
+      }
+    }
   }
 
   private final class StreamEnds extends Http2ConnectionAdapter {

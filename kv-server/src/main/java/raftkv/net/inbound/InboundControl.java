@@ -15,6 +15,9 @@ public final class InboundControl {
   /** The interval at which {@link #check} has to be called. */
   public static final int CHECK_SECONDS = 5;
 
+  /** A silent HTTP/2 connection is pinged after this time, and closed 10 s later. */
+  public static final int PING_SECONDS = 30;
+
   final InboundLimits limits;
   final InboundBudget budget;
 

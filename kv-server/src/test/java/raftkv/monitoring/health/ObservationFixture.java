@@ -55,7 +55,7 @@ final class ObservationFixture {
               new BackupStatus(
                   lastBackupMillis, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive()),
               acceptsPlaintextPasswords,
-              false)
+              Condition.parse(condition).isServing())
           : null;
     }
   }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.Http1Reservation;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.InboundLimits;
@@ -349,7 +350,14 @@ class HttpServerTest {
     EmbeddedChannel idle = connect();
     send(client, GET);
 
-    server.drain();
+    for (EmbeddedChannel each : List.of(idle, client)) {
+      Dismissal.begin(each);
+      each.runPendingTasks();
+      assertThat(each.isOpen()).isTrue();
+      each.advanceTimeBy(500, TimeUnit.MILLISECONDS);
+      each.runScheduledPendingTasks();
+      each.runPendingTasks();
+    }
     exchanges.get(0).respond(OK, Content.of("ok"));
 
     assertThat(idle.isOpen()).isFalse();

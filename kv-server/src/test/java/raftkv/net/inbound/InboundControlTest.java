@@ -149,12 +149,13 @@ class InboundControlTest {
   }
 
   @Test
-  void connectionSurvivesDroppingTheCallThatItIsReceiving() {
+  void shortCallsSurviveDroppingTheCallThatIsBeingReceived() {
+    int other = first.open(CallKind.SHORT);
     first.handlersRead = false;
     int call = first.send(first.open(CallKind.SESSION), message(5 * MIB));
 
     assertThat(first.cancelled).containsExactly(call);
-    assertThat(first.delivered).containsKey(first.send(first.open(CallKind.SHORT), SMALL));
+    assertThat(first.delivered).containsKey(first.send(other, SMALL));
   }
 
   @Test

@@ -5,8 +5,8 @@ import raftkv.simulation.time.Timeline;
 
 /**
  * Checks that a silent leader is replaced in time, even if it has often been silent for a moment
- * before: its followers must not learn to wait longer. Each standard seed for a planted bug includes this
- * check.
+ * before: its followers must not learn to wait longer. Each standard seed for a planted bug
+ * includes this check.
  */
 public final class SilentLeaderCheck {
   private static final int SILENCES = 20;

@@ -27,7 +27,7 @@ public final class ReadProbe {
   /** Sends a number of linearizable reads, with a gap before each. */
   public void read(NodeId node, int times, long gapNanos) {
     for (int i = 1; i <= times; i++) {
-      timeline.after(i * gapNanos, () -> read(node));
+      timeline.after(i * gapNanos, () -> read(node, () -> {}));
     }
   }
 
@@ -38,12 +38,16 @@ public final class ReadProbe {
     }
   }
 
-  private void read(NodeId node) {
+  /** Sends one linearizable read, and runs the action if it is answered. */
+  public void read(NodeId node, Runnable answered) {
     long known = answers.knownIndex();
     send(
         node,
         new ReadRequest.Linearizable(),
-        answer -> answers.readAnswered(LOOK, known, answer.index()));
+        answer -> {
+          answers.readAnswered(LOOK, known, answer.index());
+          answered.run();
+        });
   }
 
   /** Sends one stale read, and runs the action if it is answered. */

@@ -57,8 +57,8 @@ final class ServerSideLock {
       node.send(
           () ->
               abandon =
-                  node.locks.acquire(
-                      LockContender.NAME, attempt.lease, null, node.deadline(), this));
+                  node.locks.acquire(LockContender.NAME, attempt.lease, null, node.deadline(), this)
+                      ::abandon);
       client.timeline().after(client.draw(1, 1_200) * Timeline.MILLI, this::timeOut);
     }
 

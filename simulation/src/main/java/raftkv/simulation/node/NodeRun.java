@@ -17,6 +17,7 @@ import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.Requests;
 import raftkv.node.recovery.LogRestoration;
 import raftkv.node.turn.TokenKeySource;
+import raftkv.ports.ClientListener;
 import raftkv.ports.FenceStore;
 import raftkv.ports.LogStore;
 import raftkv.ports.SnapshotFile;
@@ -46,6 +47,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   private static final int POOL_THREADS = 3;
 
   private final NodeEnvironment environment;
+  private final ClientPort clientPort = new ClientPort();
   private final ProcessLifetime lifetime;
   private final SimEventLoop loop;
   private final long seed;
@@ -244,7 +246,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
     foundInMemory = null;
     environment.values().started(opened.machine(), opened.values());
     afterDiskCalls(() -> environment.observer().started(environment.id(), reported));
-    opened.start();
+    opened.start(clientPort);
     listener.runs(this);
     listener.answers(opened.layer());
   }
@@ -318,7 +320,32 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
 
   /** Transfers leadership, finishes open requests, and closes the log. */
   void stop(Runnable stopped) {
-    node().stop(() -> node().log().beginClose(() -> afterDiskCalls(stopped)));
+    node().drain(() -> node().log().beginClose(() -> afterDiskCalls(stopped)));
+    node().onClientsLeft();
+  }
+
+  boolean isClientPortOpen() {
+    return clientPort.isOpen();
+  }
+
+  /** Only records the node's decision. Simulated clients use the other port. */
+  private static final class ClientPort implements ClientListener {
+    private boolean isOpen;
+
+    @Override
+    public boolean shedsWithoutLeader() {
+      return false;
+    }
+
+    @Override
+    public void request(boolean open) {
+      isOpen = open;
+    }
+
+    @Override
+    public boolean isOpen() {
+      return isOpen;
+    }
   }
 
   RecoveredLog.@Nullable Facts facts() {

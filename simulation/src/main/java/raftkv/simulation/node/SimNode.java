@@ -83,6 +83,10 @@ public final class SimNode {
     return process != null;
   }
 
+  public boolean isClientPortOpen() {
+    return process != null && process.isClientPortOpen();
+  }
+
   /** Whether a thread of the process waits for a call that never returns. */
   public boolean isHung() {
     return process != null && process.isHung();
