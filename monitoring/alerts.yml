@@ -84,6 +84,12 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has no leader"
+      - alert: RaftkvNodeNotReady
+        expr: raftkv_serving == 0 unless ignoring (role) raftkv_role{role=~"learner|joining|removed|suspended"}
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is not ready for clients"
       - alert: RaftkvNodeUnhealthy
         # RaftkvLearnerStuck and RaftkvNodeNotMember cover these roles.
         expr: >-

@@ -31,6 +31,18 @@ tests:
             exp_annotations: {summary: "kv1:9101 has no leader"}
   - interval: 1m
     input_series:
+      - {series: 'raftkv_serving{instance="kv1:9101",job="raftkv"}', values: '1x4 0x10'}
+      - {series: 'raftkv_serving{instance="kv4:9101",job="raftkv"}', values: '0x15'}
+      - {series: 'raftkv_role{role="joining",instance="kv4:9101",job="raftkv"}', values: '1x15'}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: RaftkvNodeNotReady, exp_alerts: []}
+      - eval_time: 8m
+        alertname: RaftkvNodeNotReady
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", job: "raftkv", severity: "warning"}
+            exp_annotations: {summary: "kv1:9101 is not ready for clients"}
+  - interval: 1m
+    input_series:
       - {series: 'raftkv_healthy{condition="disk full",instance="kv1:9101",job="raftkv"}', values: '0x10'}
     alert_rule_test:
       - {eval_time: 1m, alertname: RaftkvNodeUnhealthy, exp_alerts: []}

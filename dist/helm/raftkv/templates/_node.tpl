@@ -29,13 +29,17 @@ spec:
               matchLabels: {{- include "raftkv.nodeLabels" $ | nindent 16 }}
         {{- end }}
   containers:
-    # There is no preStop hook that removes the member: it would also run on every restart.
     - name: node
       {{- include "raftkv.container" . | nindent 6 }}
       {{- if .Values.maintenance }}
       command: {{ include "raftkv.idle" . }}
       {{- else }}
       command: [kv-server]
+      # The Service must drop the pod before its ports close. The hook does not remove the member, because it also runs
+      # on every restart. The sleep action would need Kubernetes 1.30.
+      lifecycle:
+        preStop:
+          exec: {command: [sleep, "5"]}
       # /livez answers while a node replays its log, and without a majority, which no restart would fix.
       startupProbe:
         httpGet: {path: /livez, port: monitoring, scheme: {{ $scheme }}}

@@ -54,7 +54,9 @@ final class ReadinessDrill {
       return;
     }
     awaitAllPorts();
-    switch ((int) Xoshiro256.between(random, 0, 2)) {
+    // Few seeds end with a replica, which matters only to the last fault.
+    boolean hasReplica = world.nodes().size() > world.voters().size();
+    switch (hasReplica ? 2 : (int) Xoshiro256.between(random, 0, 2)) {
       case 0 -> fillFollower();
       case 1 -> stallAllButOne();
       default -> stallAll();
