@@ -2,9 +2,7 @@ package raftkv.ports;
 
 /** The socket of {@code --client-port}, which the node opens and closes. Called on the loop. */
 public interface ClientListener {
-  /**
-   * How long the calls of clients that are sent away may take, in a stop or when the port closes.
-   */
+  /** How long the calls of clients that are sent away may take. */
   long DRAIN_NANOS = 8_000_000_000L;
 
   /** Whether the port also closes while the node is cut off from its leader. */

@@ -39,7 +39,7 @@ public final class ClientPort implements ClientListener {
    * The port's network.
    *
    * @param builder makes the builder of a server, which has the address and the transport's limits
-   * @param dismiss sends the clients of the port away
+   * @param dismiss closes the connections of a node that does not serve
    */
   public record Sockets(
       Supplier<? extends ServerBuilder<?>> builder, Relay relay, Runnable dismiss) {}
@@ -78,7 +78,7 @@ public final class ClientPort implements ClientListener {
     return !facts.isClientPortClosed();
   }
 
-  /** Sends the clients away, and never opens the port again. Blocks until it is closed. */
+  /** Closes the port for good, and ends its streams. Other calls go on. Blocks until it is closed. */
   public synchronized void stop() {
     isStopped = true;
     update();
@@ -93,7 +93,9 @@ public final class ClientPort implements ClientListener {
       server = null;
       facts.setClientPortClosed(true);
       running.shutdown();
-      dismiss.run();
+      if (!isStopped) {
+        dismiss.run();
+      }
       node.loop().execute(streams::drain);
     }
   }

@@ -216,9 +216,9 @@ public final class NettyLoop implements AutoCloseable {
             });
   }
 
-  /** Sends the clients of the client port away. Thread-safe. */
+  /** Sends the clients of the client port away from a node that does not serve. Thread-safe. */
   public void dismissClientPort() {
-    connections.ofClients(true).forEach(Dismissal::begin);
+    connections.ofClients(true).forEach(Dismissal::beginWithoutWaiting);
   }
 
   /**

@@ -43,6 +43,11 @@ public final class Dismissal {
     begin(connection, Protocol::hasCalls);
   }
 
+  /** The same for a node that does not serve, where calls would only wait for their deadlines. */
+  public static void beginWithoutWaiting(Channel connection) {
+    begin(connection, protocol -> false);
+  }
+
   /** The same, but waits only as long as the connection counts as busy. */
   static void begin(Channel connection, Predicate<Protocol> isBusy) {
     connection.attr(BEGUN).set(true);
