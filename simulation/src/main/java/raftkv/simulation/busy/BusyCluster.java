@@ -4,13 +4,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.Requests;
+import raftkv.node.contract.SnapshotRequest;
+import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
+import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.check.ClusterChecker;
+import raftkv.simulation.disk.BitRot;
 import raftkv.simulation.disk.DiskFaults;
 import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.findings.EventCounts;
@@ -27,7 +33,10 @@ import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
 import raftkv.simulation.values.ValueChecker;
 import raftkv.simulation.values.ValuePlan;
+import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvLimits;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
 
 /**
  * Three nodes without clients, in virtual time, observed by all checkers. Runs with equal seeds are
@@ -35,7 +44,7 @@ import raftkv.state.model.KvLimits;
  */
 public final class BusyCluster {
   private static final int NODES = 3;
-  private static final long LIMIT_NANOS = 20 * Timeline.SECOND;
+  static final long LIMIT_NANOS = 20 * Timeline.SECOND;
 
   /** A node ignores its own lateness for this time after its start. */
   private static final long WARM_UP_NANOS = 11 * Timeline.SECOND;
@@ -94,6 +103,19 @@ public final class BusyCluster {
     }
     runUntil(() -> checker.leader() > 0);
     runFor(WARM_UP_NANOS);
+  }
+
+  /** A cluster whose state has reached the newest format level. */
+  static BusyCluster atNewestLevel(long seed) {
+    BusyCluster cluster = new BusyCluster(seed, true);
+    int newest = FormatLevel.NEWEST.number();
+    for (int node = 1; node <= NODES; node++) {
+      cluster.kill(node);
+      cluster.start(node, newest);
+    }
+    cluster.runUntil(() -> cluster.nodes.stream().allMatch(node -> node.level() == newest));
+    cluster.runFor(Timeline.SECOND);
+    return cluster;
   }
 
   private ValueChecker checkValues(NodeId id, SimDisk disk) {
@@ -232,6 +254,57 @@ public final class BusyCluster {
       throw new IllegalStateException("node " + node + " does not answer");
     }
     return status;
+  }
+
+  SimNode node(int node) {
+    return nodes.get(node - 1);
+  }
+
+  SimNetwork network() {
+    return network;
+  }
+
+  /** Sends a put with a value of that size to a node, without waiting for the outcome. */
+  void put(int node, int valueBytes, LongConsumer onApplied) {
+    Requests requests = awaitRequests(node);
+    KvValue value = KvValue.text("v".repeat(valueBytes));
+    Bytes put = CommandCodec.encode(new Put(null, Bytes.wrap(new byte[] {'k'}), value));
+    requests.write(
+        new WriteRequest(put, false, WriteRequest.Routing.ANY, requests.nowNanos() + LIMIT_NANOS),
+        outcome -> {
+          if (outcome.isDone()) {
+            onApplied.accept(outcome.get().position().index());
+          }
+        });
+  }
+
+  /** Sends several puts to a node at once. */
+  void putMany(int node, int count, int valueBytes) {
+    for (int i = 0; i < count; i++) {
+      put(node, valueBytes, index -> {});
+    }
+  }
+
+  /** Asks a node for a snapshot, without waiting for it. */
+  void askForSnapshot(int node) {
+    Requests requests = awaitRequests(node);
+    requests.snapshot(new SnapshotRequest(requests.nowNanos() + LIMIT_NANOS), outcome -> {});
+  }
+
+  /** Cuts the power of a node during a later fsync, or after a second if there is none. */
+  void cutPower(int node, int fsyncsBefore) {
+    SimNode victim = node(node);
+    boolean[] isDue = {false};
+    victim.disk().faults().duringForce(fsyncsBefore, () -> isDue[0] = true);
+    long limit = timeline.baseNanos() + Timeline.SECOND;
+    runUntil(() -> isDue[0] || timeline.baseNanos() > limit);
+    victim.end(SimNode.End.POWER_CUT);
+  }
+
+  /** Flips a bit in the log of a killed node. */
+  void damageLog(int node) {
+    new BitRot(node(node).disk(), random).flip(1);
+    checker.damaged(new NodeId(node));
   }
 
   /** Runs the cluster until a node that was started accepts requests. */

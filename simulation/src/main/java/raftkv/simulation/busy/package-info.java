@@ -1,7 +1,7 @@
 /**
- * Clusters on overloaded machines (ADR 43): three production nodes without clients, whose processes
- * pause again and again. There are no other faults. The tests check which node leads, and for how
- * long.
+ * Scripts for three production nodes without clients. Some run on overloaded machines (ADR 43),
+ * whose processes pause again and again, and check which node leads. The others play a sequence of
+ * faults that random seeds rarely produce.
  */
 @NullMarked
 package raftkv.simulation.busy;

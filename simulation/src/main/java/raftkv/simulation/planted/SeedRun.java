@@ -1,13 +1,20 @@
 package raftkv.simulation.planted;
 
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.simulation.RunLimits;
 import raftkv.simulation.RunResult;
 import raftkv.simulation.Scenario;
 import raftkv.simulation.SimWorld;
+import raftkv.simulation.busy.DeposedLeaderCheck;
+import raftkv.simulation.busy.OneWayLinkCheck;
+import raftkv.simulation.busy.PowerCutCheck;
 import raftkv.simulation.busy.PromptnessCheck;
 import raftkv.simulation.busy.RestartedFollowerCheck;
 import raftkv.simulation.busy.SilentLeaderCheck;
+import raftkv.simulation.findings.Violation;
 import raftkv.simulation.upgrade.UpgradeCheck;
 
 /**
@@ -15,6 +22,24 @@ import raftkv.simulation.upgrade.UpgradeCheck;
  * class again, together with a planted bug.
  */
 public final class SeedRun {
+  /**
+   * These reach what random faults hide, or produce in only one of hundreds of seeds. Each builds a
+   * cluster of its own, and returns its failure or lets a checker throw it.
+   */
+  private static final List<LongFunction<@Nullable String>> SCRIPTS =
+      List.of(
+          SilentLeaderCheck::run,
+          UpgradeCheck::run,
+          PromptnessCheck::run,
+          RestartedFollowerCheck::run,
+          PowerCutCheck::duringAppends,
+          PowerCutCheck::duringSnapshots,
+          DeposedLeaderCheck::cutDuringFsync,
+          DeposedLeaderCheck::returnsDamaged,
+          DeposedLeaderCheck::hidesLastCommit,
+          OneWayLinkCheck::deafCandidate,
+          OneWayLinkCheck::muteFollower);
+
   private SeedRun() {}
 
   /** Returns the failure that the checkers found, or null. */
@@ -26,15 +51,16 @@ public final class SeedRun {
     return result.isGood() && isStandard ? runScripts(seed) : result.failure();
   }
 
-  /** These scripts reach what random faults hide or miss. Each builds a cluster of its own. */
-  private static @Nullable String runScripts(long seed) {
-    String failure = SilentLeaderCheck.run(seed);
-    if (failure == null) {
-      failure = UpgradeCheck.run(seed);
+  /** Returns the first failure of the {@link #SCRIPTS}, or null. */
+  static @Nullable String runScripts(long seed) {
+    try {
+      return SCRIPTS.stream()
+          .map(script -> script.apply(seed))
+          .filter(Objects::nonNull)
+          .findFirst()
+          .orElse(null);
+    } catch (Violation violation) {
+      return violation.checker() + ": " + violation.getMessage();
     }
-    if (failure == null) {
-      failure = PromptnessCheck.run(seed);
-    }
-    return failure == null ? RestartedFollowerCheck.run(seed) : failure;
   }
 }

@@ -1,0 +1,88 @@
+package raftkv.simulation.busy;
+
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import raftkv.simulation.disk.SimDisk;
+import raftkv.simulation.time.Timeline;
+import raftkv.storage.DataDirectory;
+
+/**
+ * Cuts the power of a follower while it writes large batches and snapshots. Random power cuts
+ * rarely hit these moments, and a torn tail that stays rarely does harm within one seed.
+ */
+public final class PowerCutCheck {
+  private static final int ROUNDS = 6;
+  private static final int PUTS = 20;
+  private static final int VALUE_BYTES = 2_000;
+  private static final long SETTLE_NANOS = 500 * Timeline.MILLI;
+
+  private PowerCutCheck() {}
+
+  /** After a restart, the log appends only where it has zeros (safety rule 6.7). */
+  public static @Nullable String duringAppends(long seed) {
+    BusyCluster cluster = BusyCluster.atNewestLevel(seed);
+    for (int round = 0; round < ROUNDS; round++) {
+      int follower = 1 + cluster.leader() % 3;
+      cluster.putMany(cluster.leader(), PUTS, VALUE_BYTES);
+      cluster.cutPower(follower, round % 2);
+      cluster.silence(follower);
+      cluster.node(follower).start();
+      cluster.awaitRequests(follower);
+      SortedMap<String, ByteBuffer> before = segments(cluster.node(follower).disk());
+      cluster.endSilence();
+      cluster.runFor(SETTLE_NANOS);
+      SortedMap<String, ByteBuffer> after = segments(cluster.node(follower).disk());
+      for (Map.Entry<String, ByteBuffer> segment : before.entrySet()) {
+        ByteBuffer now = after.get(segment.getKey());
+        if (now != null && isOverwritten(segment.getValue(), now)) {
+          return "torn tail: old data was left behind the end of " + segment.getKey();
+        }
+      }
+    }
+    return null;
+  }
+
+  /** A node restarts with its data, whichever step of a snapshot was cut (safety rule 8.2). */
+  public static @Nullable String duringSnapshots(long seed) {
+    BusyCluster cluster = BusyCluster.atNewestLevel(seed);
+    for (int round = 0; round < ROUNDS; round++) {
+      int follower = 1 + cluster.leader() % 3;
+      for (int snapshots = 0; snapshots < 2; snapshots++) {
+        cluster.putMany(cluster.leader(), PUTS, VALUE_BYTES);
+        cluster.runFor(SETTLE_NANOS);
+        cluster.askForSnapshot(follower);
+      }
+      cluster.runFor(SETTLE_NANOS);
+      cluster.putMany(cluster.leader(), 1, 1);
+      cluster.runFor(SETTLE_NANOS);
+      cluster.askForSnapshot(follower);
+      cluster.cutPower(follower, round);
+      cluster.node(follower).start();
+      cluster.runFor(SETTLE_NANOS);
+    }
+    return null;
+  }
+
+  private static SortedMap<String, ByteBuffer> segments(SimDisk disk) {
+    SortedMap<String, ByteBuffer> copies = new TreeMap<>();
+    for (String name : disk.names()) {
+      if (name.startsWith(DataDirectory.SEGMENT_PREFIX)) {
+        ByteBuffer contents = disk.file(name).contents();
+        copies.put(name, ByteBuffer.allocate(contents.remaining()).put(contents).flip());
+      }
+    }
+    return copies;
+  }
+
+  private static boolean isOverwritten(ByteBuffer before, ByteBuffer after) {
+    for (int at = 0; at < Math.min(before.limit(), after.limit()); at++) {
+      if (before.get(at) != 0 && before.get(at) != after.get(at)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
