@@ -7,7 +7,10 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.simulation.time.Timeline;
 
-/** Changes of leader that need a second fault at one exact moment to be dangerous. */
+/**
+ * Changes of leader that need a second fault at one exact moment to be dangerous. Each method
+ * returns its failure or null, unless one of the cluster's checkers throws a violation first.
+ */
 public final class DeposedLeaderCheck {
   private static final long SLOW_FSYNC_NANOS = 4 * Timeline.SECOND;
   private static final long STALENESS_NANOS = 100 * Timeline.MILLI;

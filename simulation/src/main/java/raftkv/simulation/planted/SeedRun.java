@@ -8,8 +8,8 @@ import raftkv.simulation.RunLimits;
 import raftkv.simulation.RunResult;
 import raftkv.simulation.Scenario;
 import raftkv.simulation.SimWorld;
+import raftkv.simulation.busy.DeafCandidateCheck;
 import raftkv.simulation.busy.DeposedLeaderCheck;
-import raftkv.simulation.busy.OneWayLinkCheck;
 import raftkv.simulation.busy.PowerCutCheck;
 import raftkv.simulation.busy.PromptnessCheck;
 import raftkv.simulation.busy.RestartedFollowerCheck;
@@ -37,8 +37,7 @@ public final class SeedRun {
           DeposedLeaderCheck::cutDuringFsync,
           DeposedLeaderCheck::returnsDamaged,
           DeposedLeaderCheck::hidesLastCommit,
-          OneWayLinkCheck::deafCandidate,
-          OneWayLinkCheck::muteFollower);
+          DeafCandidateCheck::run);
 
   private SeedRun() {}
 
