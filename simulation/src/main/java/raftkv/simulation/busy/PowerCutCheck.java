@@ -12,7 +12,8 @@ import raftkv.storage.DataDirectory;
 /**
  * Cuts the power of a follower while it writes large batches and snapshots. Random power cuts
  * rarely hit these moments, and a torn tail that stays rarely does harm within one seed. Each
- * method returns its failure or null, unless one of the cluster's checkers throws a violation first.
+ * method returns its failure or null, unless one of the cluster's checkers throws a violation
+ * first.
  */
 public final class PowerCutCheck {
   private static final int ROUNDS = 6;
