@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import raftkv.cli.common.ForgottenResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,8 +71,7 @@ final class CasCommand implements Subcommand {
       return print(new ResultPrinter(shared), result);
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("cas '" + key + "'", failure);
-      // The request was applied, but it is unknown whether the condition held.
-      return failure.outcome() == Outcome.APPLIED ? ExitCode.UNKNOWN : code;
+      return ForgottenResult.exitCode(failure, code);
     }
   }
 

@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import raftkv.cli.common.ForgottenResult;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -179,9 +180,7 @@ final class DelCommand implements Subcommand {
       return print(printer, key, Futures.on(delete));
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("del '" + key + "'", failure);
-      // The request was applied, but it is unknown whether the condition held.
-      boolean open = failure.outcome() == Outcome.APPLIED && ifIndex != null;
-      return open ? ExitCode.UNKNOWN : code;
+      return ifIndex == null ? code : ForgottenResult.exitCode(failure, code);
     }
   }
 

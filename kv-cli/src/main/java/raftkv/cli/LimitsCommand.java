@@ -29,7 +29,7 @@ import raftkv.units.ByteSizes;
       "  kv-cli limits --history-age 30m --history-size 2500m",
       "",
       "Changes apply to all nodes, without a restart. Lowering a limit keeps all stored keys."
-          + " The index limit depends on the smallest KV_HEAP.",
+          + " The limits on the index and on leases depend on the smallest KV_HEAP.",
       "",
       "Exit codes: 0 success; 3 the cluster is unavailable; 5 a value is out of range, or"
           + " needs a newer format level.",

@@ -20,6 +20,9 @@ record LimitsReport(AdjustableLimits limits, Usage usage) {
                 ByteSizes.format(usage.getIndexBytes()),
                 bound(usage.getMaxIndexBytes()),
                 "smallest KV_HEAP");
+    if (usage.getMaxLeases() > 0) {
+      table.row("leases", Long.toString(usage.getLeases()), Long.toString(usage.getMaxLeases()), "smallest KV_HEAP");
+    }
     if (!limits.hasHistoryAgeMs()) {
       return table + "\nthe other limits are fixed until the upgrade is finished: kv-cli upgrade";
     }
@@ -66,6 +69,9 @@ record LimitsReport(AdjustableLimits limits, Usage usage) {
             .with("history_age_ms", usage.getHistoryAgeMs())
             .with("oldest_index", usage.getOldestIndex())
             .with("member_heap_bytes", heaps);
+    if (usage.getMaxLeases() > 0) {
+      used.with("leases", usage.getLeases()).with("max_leases", usage.getMaxLeases());
+    }
     return new Json().with("limits", set).with("usage", used);
   }
 

@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import java.util.Optional;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -21,8 +22,8 @@ import raftkv.client.session.RequestId;
     description = "Show whether an earlier write was applied.",
     footer = {
       "",
-      "Exit codes: 0 applied; 1 not applied, or not yet; 3 unavailable; 4 no longer"
-          + " remembered, or the outcome of --cancel is unknown.",
+      "Exit codes: 0 applied; 1 its condition failed, not applied, or not yet; 3 unavailable; 4"
+          + " no longer remembered, or the outcome of --cancel is unknown.",
     })
 final class OutcomeCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
@@ -58,28 +59,42 @@ final class OutcomeCommand implements Subcommand {
     RootCommand shared = Objects.requireNonNull(root);
     RequestId id = new RequestId(clientId, seqNum, sessionStart);
     FateResult result;
+    Optional<Boolean> held;
     try {
       result = cancel ? shared.client().cancel(id) : shared.client().fateOf(id);
+      held = result.fate() == FateResult.Fate.APPLIED ? shared.client().conditionHeld(id) : Optional.empty();
     } catch (KvException failure) {
       String what = cancel ? "cancel of " + id : "outcome of " + id;
       return new FailureReporter(shared).report(what, failure, "repeat the command, which is safe");
     }
     Json json = new Json().with("outcome", result.fate().name()).with("index", result.index());
+    held.ifPresent(succeeded -> json.with("succeeded", succeeded));
     ResultPrinter printer = new ResultPrinter(shared);
-    printer.print(sentence(result), json);
+    printer.print(sentence(result, held), json);
     if (result.fate() == FateResult.Fate.EXPIRED && sessionStart == 0) {
       printer.note("if the write had a --session-start, pass the same one");
     }
     return switch (result.fate()) {
-      case APPLIED -> ExitCode.DONE;
+      case APPLIED -> held.map(is -> is ? ExitCode.DONE : ExitCode.NOT_MET).orElse(ExitCode.UNKNOWN);
       case NOT_APPLIED, NOT_YET_APPLIED -> ExitCode.NOT_MET;
       case EXPIRED -> ExitCode.UNKNOWN;
     };
   }
 
-  private static String sentence(FateResult result) {
+  private static String evaluated(FateResult result, Optional<Boolean> held) {
+    String at = " at index " + result.index();
+    if (held.isEmpty()) {
+      return "RESULT_FORGOTTEN" + at + ": it took effect, unless it had a condition that failed";
+    }
+    if (held.get()) {
+      return "APPLIED" + at;
+    }
+    return "CONDITION_FAILED" + at + ": nothing was changed, except by the 'else' of a transaction";
+  }
+
+  private static String sentence(FateResult result, Optional<Boolean> held) {
     return switch (result.fate()) {
-      case APPLIED -> "APPLIED at index " + result.index();
+      case APPLIED -> evaluated(result, held);
       case NOT_APPLIED ->
           result.answer() instanceof FateResult.Refused refused
               ? "NOT_APPLIED: " + refused.reason() + ", " + refused.message()

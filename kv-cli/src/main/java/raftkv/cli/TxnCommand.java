@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import raftkv.cli.common.ForgottenResult;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,8 +77,7 @@ final class TxnCommand implements Subcommand {
       return print(new ResultPrinter(shared), txn, shared.client().txn(txn, flags.options()));
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("txn", failure);
-      // The request was applied, but it is unknown whether the conditions held.
-      return failure.outcome() == Outcome.APPLIED ? ExitCode.UNKNOWN : code;
+      return ForgottenResult.exitCode(failure, code);
     }
   }
 

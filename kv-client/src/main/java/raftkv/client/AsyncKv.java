@@ -1,5 +1,6 @@
 package raftkv.client;
 
+import java.util.Optional;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -155,6 +156,11 @@ public final class AsyncKv {
   /** Returns the outcome of an earlier write, see {@link KvClient#fateOf}. */
   public CompletableFuture<FateResult> fateOf(RequestId id) {
     return engine.submit(Reads.fateOf(id), style);
+  }
+
+  /** Returns whether an earlier write's condition held, see {@link KvClient#conditionHeld}. */
+  public CompletableFuture<Optional<Boolean>> conditionHeld(RequestId id) {
+    return engine.submit(Reads.conditionHeld(id), style);
   }
 
   /** Cancels a write that has not been applied yet, see {@link KvClient#cancel}. */

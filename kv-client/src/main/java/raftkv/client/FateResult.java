@@ -1,5 +1,6 @@
 package raftkv.client;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
@@ -18,7 +19,7 @@ import raftkv.proto.kv.v1.RequestOutcome;
 public record FateResult(Fate fate, long index, @Nullable Record answer, AnsweredBy by) {
   /** What the cluster knows of a write. */
   public enum Fate {
-    /** It was applied. If it had a condition, {@code answer} says whether the condition held. */
+    /** It was applied. If it had a condition, {@code answer} and {@link KvClient#conditionHeld} say whether that held. */
     APPLIED,
     /** It has not been applied yet, but may still be in flight. */
     NOT_YET_APPLIED,
@@ -44,6 +45,18 @@ public record FateResult(Fate fate, long index, @Nullable Record answer, Answere
         response.getIndex(),
         stored(response),
         AnsweredBy.of(response.getHeader(), false));
+  }
+
+  /** Older servers tell only through the stored response. */
+  static Optional<Boolean> conditionHeld(GetRequestOutcomeResponse response) {
+    return switch (response.getResultCase()) {
+      case DELETE -> Optional.of(response.getDelete().getSucceeded());
+      case COMPARE_AND_SET -> Optional.of(response.getCompareAndSet().getSucceeded());
+      case TXN -> Optional.of(response.getTxn().getSucceeded());
+      case PUT, LEASE_GRANT, LEASE_REVOKE -> Optional.of(true);
+      case ERROR, RESULT_NOT_SET ->
+          response.hasSucceeded() ? Optional.of(response.getSucceeded()) : Optional.empty();
+    };
   }
 
   private static Fate fate(RequestOutcome outcome) {

@@ -1,5 +1,6 @@
 package raftkv.client;
 
+import java.util.Optional;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -519,6 +520,18 @@ public final class KvClient implements AutoCloseable {
    */
   public FateResult fateOf(RequestId id) {
     return await(blocking().fateOf(id));
+  }
+
+  /**
+   * Returns whether the condition of an applied write held, usually even after its stored result
+   * was dropped. It is true for a write without a condition, false for a delete that found no key,
+   * and empty if the write was not applied or the node no longer knows.
+   *
+   * @param id from {@link KvException#requestId}, or the caller's own
+   * @throws KvException if the request failed
+   */
+  public Optional<Boolean> conditionHeld(RequestId id) {
+    return await(blocking().conditionHeld(id));
   }
 
   /**

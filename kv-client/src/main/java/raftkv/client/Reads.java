@@ -1,5 +1,7 @@
 package raftkv.client;
 
+import java.util.function.Function;
+import java.util.Optional;
 import java.util.Map;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
@@ -117,7 +119,12 @@ final class Reads {
 
   static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, FateResult> fateOf(
       RequestId id) {
-    return outcome(outcomeRequest(id).build(), RequestKind.READ);
+    return outcome(outcomeRequest(id).build(), RequestKind.READ, FateResult::of);
+  }
+
+  static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, Optional<Boolean>>
+      conditionHeld(RequestId id) {
+    return outcome(outcomeRequest(id).build(), RequestKind.READ, FateResult::conditionHeld);
   }
 
   /**
@@ -126,7 +133,7 @@ final class Reads {
    */
   static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, FateResult> cancel(
       RequestId id) {
-    return outcome(outcomeRequest(id).setCancel(true).build(), RequestKind.WRITE_WITH_GIVEN_ID);
+    return outcome(outcomeRequest(id).setCancel(true).build(), RequestKind.WRITE_WITH_GIVEN_ID, FateResult::of);
   }
 
   /** Acknowledges the responses up to the floor, by sealing a number that is not in use. */
@@ -134,11 +141,11 @@ final class Reads {
       RequestId unused, long floor) {
     return outcome(
         outcomeRequest(unused).setCancel(true).setAckSeq(floor).build(),
-        RequestKind.WRITE_WITH_GIVEN_ID);
+        RequestKind.WRITE_WITH_GIVEN_ID, FateResult::of);
   }
 
-  private static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, FateResult> outcome(
-      GetRequestOutcomeRequest request, RequestKind kind) {
+  private static <R> Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, R> outcome(
+      GetRequestOutcomeRequest request, RequestKind kind, Function<GetRequestOutcomeResponse, R> result) {
     return new Operation<>(
         KvServiceGrpc.getGetRequestOutcomeMethod(),
         kind,
@@ -146,7 +153,7 @@ final class Reads {
             PipelineCall.Builder::setGetRequestOutcome, PipelineAnswer::getGetRequestOutcome),
         request,
         GetRequestOutcomeResponse::getHeader,
-        FateResult::of);
+        result::apply);
   }
 
   private static GetRequestOutcomeRequest.Builder outcomeRequest(RequestId id) {

@@ -184,6 +184,14 @@ public record Refusal(
         "the store is full: delete keys, or raise KV_HEAP and restart the nodes one at a time");
   }
 
+  /** The leases have reached the number that the smallest heap allows. */
+  public static Refusal tooManyLeases(long max) {
+    return notApplied(
+            Reason.TOO_MANY_LEASES,
+            "too many leases; the limit is " + max + ": revoke unused leases, or let them expire")
+        .with("number", max);
+  }
+
   /** The live data exceeds the quota that an operator has set. */
   public static Refusal quotaExceeded() {
     return new Refusal(

@@ -35,6 +35,11 @@ public interface LeaseBook {
   /** Whether the state counts silent leases down by ticks, which it does from level 3 on. */
   boolean hasTicks();
 
+  int count();
+
+  /** The number of leases above which apply rejects a grant, whatever the heap. */
+  int maxCount();
+
   /** The number of leases that are stored with less than their full TTL. */
   int silentCount();
 

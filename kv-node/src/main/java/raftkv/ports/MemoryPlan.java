@@ -24,11 +24,22 @@ public final class MemoryPlan {
    */
   public static final int WAITING_REQUEST_BYTES = 1 << 10;
 
+  /** What a lease is charged: its record on every node, and its timer on the leader. */
+  public static final int LEASE_BYTES = 384;
+
   private MemoryPlan() {}
 
   /** The size of keys, small values and leases above which the store is full. */
   public static long index(long heapBytes) {
     return heapBytes / 8 * 5;
+  }
+
+  /**
+   * The number of leases: one per KiB of heap. They then take three fifths of the {@link #index},
+   * so a client that leaks leases leaves room for keys.
+   */
+  public static long leases(long heapBytes) {
+    return heapBytes / 8 * 3 / LEASE_BYTES;
   }
 
   /** The answers that sessions store. Apply enforces it, so it is part of level 5. */

@@ -25,16 +25,18 @@ public interface StateMachine {
    *     the answer is always small
    * @param level the lowest {@link #level} at which the command can be applied
    * @param needsValues false if {@link #valuesNeeded} is certainly empty
+   * @param newLeases the most leases that the command can create
    */
   record Examined(
       @Nullable Refusal refusal,
       boolean freesSpace,
       int answerBytes,
       int level,
-      boolean needsValues) {
-    /** A command that needs no stored value. */
+      boolean needsValues,
+      int newLeases) {
+    /** A command that needs no stored value and creates no lease. */
     public Examined(@Nullable Refusal refusal, boolean freesSpace, int answerBytes, int level) {
-      this(refusal, freesSpace, answerBytes, level, false);
+      this(refusal, freesSpace, answerBytes, level, false, 0);
     }
 
     /** A command that every level has. */

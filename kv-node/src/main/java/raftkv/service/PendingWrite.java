@@ -1,5 +1,8 @@
 package raftkv.service;
 
+import raftkv.state.model.Rejection;
+import raftkv.state.model.RequestIdentity;
+import raftkv.raft.Check;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.errors.Outcome;
@@ -103,6 +106,7 @@ record PendingWrite<A>(
     Refusal.Reason reason = refusal.reason();
     boolean precedesCheck =
         reason == Refusal.Reason.STORE_FULL
+            || reason == Refusal.Reason.TOO_MANY_LEASES
             || reason == Refusal.Reason.DISK_FULL
             || reason == Refusal.Reason.VALUE_DAMAGED;
     Refusal denial =
@@ -128,6 +132,10 @@ record PendingWrite<A>(
 
   private void onAnswer(Bytes encoded, long index, boolean otherCopyUndecided) {
     KvAnswer answer = AnswerCodec.decode(encoded);
+    if (answer instanceof KvAnswer.AnswerForgotten forgotten) {
+      exchange.reject(audited(refusalOf(forgotten)));
+      return;
+    }
     if (answer instanceof KvAnswer.Refused refused) {
       exchange.reject(audited(refused.refusal(otherCopyUndecided)));
       return;
@@ -140,6 +148,18 @@ record PendingWrite<A>(
       scheduler.requests.read(
           KvService.applied(index, machine, request.deadlineNanos()),
           outcome -> exchange.run(() -> respond(response.apply(answer))));
+    }
+  }
+
+  private Refusal refusalOf(KvAnswer.AnswerForgotten forgotten) {
+    RequestIdentity identity = Check.present(decode().identity(), "a duplicate has an identity");
+    try {
+      return machine
+          .succeeded(identity, forgotten.index(), exchange.responder.credentials().rights(machine))
+          .map(forgotten::refusalKnowing)
+          .orElseGet(forgotten::refusal);
+    } catch (Rejection unknownCaller) {
+      return forgotten.refusal();
     }
   }
 

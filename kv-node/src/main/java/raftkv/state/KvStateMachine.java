@@ -1,5 +1,6 @@
 package raftkv.state;
 
+import java.util.Optional;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
@@ -134,7 +135,7 @@ public final class KvStateMachine implements StateMachine {
         return new Examined(refusal, operation.freesSpace(), 0, level);
       }
       boolean needsValues = storedValueBytes() > 0 && NeededValues.mayExist(operation);
-      return new Examined(null, operation.freesSpace(), answerBytes(operation), level, needsValues);
+      return new Examined(null, operation.freesSpace(), answerBytes(operation), level, needsValues, operation.newLeases());
     } catch (MalformedInput malformed) {
       return new Examined(Refusal.invalid(String.valueOf(malformed.getMessage())), false, 0);
     }
@@ -503,6 +504,14 @@ public final class KvStateMachine implements StateMachine {
   /** Returns the outcome of a request, as far as this state knows it and the caller may. */
   public RequestOutcome requestOutcome(OutcomeQuery query, Rights caller) {
     return sessions.outcome(query, caller.userId(), appliedIndex + 1);
+  }
+
+  /**
+   * Whether the condition of a request that was applied at the index held, if this node knows. The
+   * result may differ between nodes, so apply must not use it (safety rule 4.3).
+   */
+  public Optional<Boolean> succeeded(RequestIdentity request, long index, Rights caller) {
+    return sessions.succeeded(request, index, caller.userId());
   }
 
   /** Captures all entries in O(1). The capture never changes and is readable by any thread. */

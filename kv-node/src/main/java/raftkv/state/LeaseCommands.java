@@ -47,6 +47,16 @@ final class LeaseCommands implements LeaseBook {
   }
 
   @Override
+  public int count() {
+    return table.count();
+  }
+
+  @Override
+  public int maxCount() {
+    return table.maxCount();
+  }
+
+  @Override
   public int silentCount() {
     return table.silentCount();
   }

@@ -1,5 +1,8 @@
 package raftkv.node;
 
+import raftkv.state.model.RevokeLease;
+import raftkv.state.model.GrantLease;
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -168,6 +171,37 @@ class LimitMonitorTest {
     StateReader reader = state().reader();
     state().captureState().pieces().forEachRemaining(reader::take);
     assertThat(reader.finish().hash()).isEqualTo(state().hash());
+  }
+
+  @Test
+  void leasesAreCappedByTheSmallestHeapAndLeaveRoomForKeys() {
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
+    heap = MIB;
+    restart(follower);
+    for (long id = 1; id < 1_024; id++) {
+      cluster.leaderNow().submit(new GrantLease(null, id, 600_000));
+    }
+    cluster.await("all grants", () -> state().leases().count() == 1_023);
+    Refusal tooMany = Refusal.tooManyLeases(1_024);
+
+    assertThat(store().maxLeases()).isEqualTo(1_024);
+    assertThat(write(putsWithTtl("a", "b")).refusal()).isEqualTo(tooMany);
+    assertThat(write(putsWithTtl("a")).isDone()).isTrue();
+    assertThat(write(new GrantLease(null, -1, 600_000)).refusal()).isEqualTo(tooMany);
+    assertThat(put("key", 1).isDone()).isTrue();
+
+    write(new RevokeLease(null, 1));
+    assertThat(write(new GrantLease(null, -1, 600_000)).isDone()).isTrue();
+    assertThat(state().leases().count()).isEqualTo(1_024);
+  }
+
+  private static Txn putsWithTtl(String... keys) {
+    List<TxnStep> puts = new ArrayList<>();
+    for (String key : keys) {
+      KvValue text = KvValue.text(key);
+      puts.add(new TxnStep.Store(text.bytes(), text, false, TxnStep.LeaseChange.OWN, 600_000, false));
+    }
+    return new Txn(null, new TxnBranches(List.of(), puts, List.of()));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package raftkv.state;
 
+import raftkv.state.auth.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.state.TestLog.bytes;
 import static raftkv.state.TestLog.simple;
@@ -142,6 +143,18 @@ final class StoredAnswerTest {
     assertThat(small.put(windowed("b", 1, 0), "k")).isInstanceOf(Put.Done.class);
     assertThat(small.put(simple("a", 2), "k").deduplicated()).isTrue();
     assertThat(small.version("k")).isEqualTo(3);
+  }
+
+  @Test
+  void whetherTheConditionHeldOutlivesTheAnswerButNotASnapshot() {
+    TestLog none = TestLog.with(KvLimits.DEFAULTS.withMaxStoredAnswerBytes(0));
+    none.put(simple("c", 1), "k");
+    none.apply(new Delete(simple("c", 2), bytes("k"), 99));
+
+    assertThat(none.machine.succeeded(simple("c", 1), 2, Rights.UNCHECKED)).contains(true);
+    assertThat(none.machine.succeeded(simple("c", 2), 3, Rights.UNCHECKED)).contains(false);
+    assertThat(none.machine.succeeded(simple("c", 2), 2, Rights.UNCHECKED)).isEmpty();
+    assertThat(none.reloaded().succeeded(simple("c", 2), 3, Rights.UNCHECKED)).isEmpty();
   }
 
   @Test

@@ -90,6 +90,7 @@ final class ForwardCodec {
           VALUE_TOO_LARGE,
           MESSAGE_TOO_LARGE,
           DUPLICATE_KEY,
+          TOO_MANY_LEASES,
           TOO_MANY_OPERATIONS ->
           NotAppliedReason.NOT_APPLIED_REASON_INVALID;
       case LEVEL_TOO_LOW -> NotAppliedReason.NOT_APPLIED_REASON_LEVEL_TOO_LOW;

@@ -90,7 +90,7 @@ final class StatusFixture {
         List.copyOf(members),
         new NodeStatus.SnapshotStatus(0, 0, 0, 0, false, 0, 0),
         new NodeStatus.TurnStatus(0, 0, 0, 0),
-        new NodeStatus.StoreStatus(1_000, false, 0),
+        new NodeStatus.StoreStatus(1_000, 1, false, 0),
         NodeStatus.ValueStatus.UNKNOWN,
         new ConfigurationStatus(42, voters, spareVoters, changeBlocker, removed));
   }

@@ -89,7 +89,7 @@ public final class FailureReporter {
       return ExitCode.UNKNOWN;
     }
     if (failure.outcome() == Outcome.APPLIED) {
-      return ExitCode.DONE;
+      return ForgottenResult.isUnmet(failure) ? ExitCode.NOT_MET : ExitCode.DONE;
     }
     if (failure.reason().equals(KvException.MEMBERS_CHANGED)) {
       return ExitCode.NOT_MET;
@@ -126,7 +126,7 @@ public final class FailureReporter {
   private static String verdict(KvException failure) {
     boolean write = failure.requestId() != null;
     return switch (failure.outcome()) {
-      case APPLIED -> "applied";
+      case APPLIED -> ForgottenResult.isUnmet(failure) ? "condition not met" : "applied";
       case UNKNOWN -> "OUTCOME UNKNOWN, it may have been applied";
       case NOT_APPLIED -> write ? "not applied" : "failed";
     };

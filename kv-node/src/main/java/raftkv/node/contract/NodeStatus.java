@@ -208,11 +208,12 @@ public record NodeStatus(
    * The capacity of the store.
    *
    * @param maxIndexBytes the size of the data in memory above which the store is full
+   * @param maxLeases the number of leases above which grants are refused
    * @param historyAgeNanos how far back the history reaches, at least
    */
-  public record StoreStatus(long maxIndexBytes, boolean isFull, long historyAgeNanos) {
+  public record StoreStatus(long maxIndexBytes, long maxLeases, boolean isFull, long historyAgeNanos) {
     /** Before the state is loaded. */
-    public static final StoreStatus UNKNOWN = new StoreStatus(0, false, 0);
+    public static final StoreStatus UNKNOWN = new StoreStatus(0, 0, false, 0);
   }
 
   /**

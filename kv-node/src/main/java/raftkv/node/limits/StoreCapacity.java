@@ -14,14 +14,32 @@ public record StoreCapacity(NodeContext context, StateMachine machine) {
     return context.config.snapshots().heapBytes();
   }
 
-  /** The cap on {@link StateMachine#dataBytes}. Below level 3, only this node's heap is known. */
-  public long maxIndexBytes() {
+  /** Below level 3, only this node's heap is known. */
+  private long smallestHeap() {
     LimitBook book = machine.limitBook();
-    return MemoryPlan.index(book == null ? ownHeap() : Math.min(ownHeap(), book.smallestHeap()));
+    return book == null ? ownHeap() : Math.min(ownHeap(), book.smallestHeap());
+  }
+
+  /** The cap on {@link StateMachine#dataBytes}. */
+  public long maxIndexBytes() {
+    return MemoryPlan.index(smallestHeap());
+  }
+
+  /** The cap on leases. Grants that are in flight when it is reached can exceed it. */
+  long maxLeases() {
+    return Math.min(machine.leaseBook().maxCount(), MemoryPlan.leases(smallestHeap()));
+  }
+
+  /** Returns the refusal of a write that adds data and up to that many leases, or null. */
+  public @Nullable Refusal refusal(int newLeases) {
+    long max = MemoryPlan.leases(smallestHeap());
+    return newLeases > 0 && machine.leaseBook().count() + newLeases > max
+        ? Refusal.tooManyLeases(maxLeases())
+        : refusal();
   }
 
   /** Returns the refusal of writes that add data, or null if they are accepted. */
-  public @Nullable Refusal refusal() {
+  @Nullable Refusal refusal() {
     if (machine.dataBytes() > maxIndexBytes()) {
       return Refusal.storeFull();
     }

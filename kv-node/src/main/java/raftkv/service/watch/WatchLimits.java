@@ -28,7 +28,8 @@ public record WatchLimits(
     return nodeBytes / 2;
   }
 
-  static long heapBytes(KeyRange range) {
+  /** What a watch of the range is charged. */
+  public static long heapBytes(KeyRange range) {
     byte[] end = range.end();
     return WATCH_BYTES + range.from().length + (end == null ? 0 : end.length);
   }

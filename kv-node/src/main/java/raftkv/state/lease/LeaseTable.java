@@ -1,5 +1,6 @@
 package raftkv.state.lease;
 
+import raftkv.ports.MemoryPlan;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -24,7 +25,6 @@ import raftkv.state.store.HashSum;
  * by the loop.
  */
 public final class LeaseTable implements Leases {
-  private static final long LEASE_HEAP_BYTES = 250;
   private static final long KEY_HEAP_BYTES = 48;
 
   private final HashSum hash;
@@ -254,6 +254,11 @@ public final class LeaseTable implements Leases {
     return page;
   }
 
+  /** The number of leases above which apply rejects a grant; 0 at level 1. */
+  public int maxCount() {
+    return limits == null ? 0 : limits.maxLeases();
+  }
+
   public int count() {
     return byId.size();
   }
@@ -265,7 +270,7 @@ public final class LeaseTable implements Leases {
 
   /** The same for a table with that many leases and attached keys. */
   public static long heapBytes(long leases, long attachedKeys) {
-    return leases * LEASE_HEAP_BYTES + attachedKeys * KEY_HEAP_BYTES;
+    return leases * MemoryPlan.LEASE_BYTES + attachedKeys * KEY_HEAP_BYTES;
   }
 
   /** Captures all leases in O(1). */

@@ -50,6 +50,11 @@ public record GrantLease(@Nullable RequestIdentity identity, long lease, long tt
   }
 
   @Override
+  public int newLeases() {
+    return 1;
+  }
+
+  @Override
   public KvAnswer.@Nullable Refused refusalOf(KvLimits limits) {
     return null;
   }

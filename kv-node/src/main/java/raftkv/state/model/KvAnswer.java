@@ -21,6 +21,11 @@ public interface KvAnswer {
     /** The log index of the copy that took effect. */
     long index();
 
+    /** False if a condition did not hold, or a delete found no key. */
+    default boolean succeeded() {
+      return true;
+    }
+
     /** Whether the result reveals stored keys or values. */
     default boolean hasEntries() {
       return false;
@@ -149,8 +154,21 @@ public interface KvAnswer {
       return new Refusal(
               Reason.ANSWER_FORGOTTEN,
               Fate.APPLIED,
-              "this write was already applied, but its result is no longer retained")
+              "this write was already processed, but its result is no longer retained: if it had a"
+                  + " condition, read the key to see whether that held")
           .with("index", index);
+    }
+
+    /** The refusal of a node that knows whether the write's condition held. */
+    public Refusal refusalKnowing(boolean succeeded) {
+      String sentence =
+          succeeded
+              ? "this write was already applied, but its result is no longer retained"
+              : "this write was already processed, and its condition failed; the rest of its"
+                  + " result is no longer retained";
+      return new Refusal(Reason.ANSWER_FORGOTTEN, Fate.APPLIED, sentence)
+          .with("index", index)
+          .with("succeeded", Boolean.toString(succeeded));
     }
 
     @Override

@@ -38,6 +38,11 @@ public interface KvCommand {
       return false;
     }
 
+    /** The most leases that the command can create. */
+    default int newLeases() {
+      return 0;
+    }
+
     /** Returns why the command is refused whatever the entries are, or null. */
     KvAnswer.@Nullable Refused refusalOf(KvLimits limits);
 

@@ -76,6 +76,11 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
   }
 
   @Override
+  public int newLeases() {
+    return branches.newLeases();
+  }
+
+  @Override
   public KvAnswer.@Nullable Refused refusalOf(KvLimits limits) {
     return TxnRules.refusalOf(branches, limits);
   }
@@ -194,6 +199,11 @@ public record Txn(@Nullable RequestIdentity identity, TxnBranches branches, long
         return new Withheld(reader.number());
       }
       return new Done(reader.number(), reader.number(), reader.branch(), reader.isDeduplicated());
+    }
+
+    @Override
+    public boolean succeeded() {
+      return result.succeeded();
     }
 
     @Override

@@ -269,6 +269,23 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
         && otherwise.stream().allMatch(TxnBranches::onlyRemoves);
   }
 
+  /** The most leases that either branch creates. */
+  int newLeases() {
+    return Math.max(newLeases(then), newLeases(otherwise));
+  }
+
+  private static int newLeases(List<TxnStep> steps) {
+    int count = 0;
+    for (TxnStep step : steps) {
+      if (step instanceof TxnStep.Nested nested) {
+        count += nested.branches().newLeases();
+      } else if (step instanceof TxnStep.Store put && put.lease() == TxnStep.LeaseChange.OWN) {
+        count++;
+      }
+    }
+    return count;
+  }
+
   private static boolean onlyRemoves(TxnStep step) {
     return step instanceof TxnStep.Nested nested
         ? nested.branches().onlyRemoves()

@@ -1,5 +1,6 @@
 package raftkv.state.sessions;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.state.model.AnswerCodec;
@@ -49,6 +50,12 @@ public final class CompletedRequest {
   private final byte @Nullable [] answer;
 
   /**
+   * Whether the condition held, if this process has dropped the answer. It is neither hashed nor
+   * captured, so it is null in a state that was loaded after the drop.
+   */
+  private final @Nullable Boolean succeeded;
+
+  /**
    * The fields of a completed request without its answer.
    *
    * @param index the index of the entry that answered or sealed the request
@@ -57,6 +64,12 @@ public final class CompletedRequest {
   public record Facts(long seqNum, long index, long fingerprintHigh, long fingerprintLow) {}
 
   private CompletedRequest(SessionSlot slot, Facts facts, byte @Nullable [] answer) {
+    this(slot, facts, answer, null);
+  }
+
+  private CompletedRequest(
+      SessionSlot slot, Facts facts, byte @Nullable [] answer, @Nullable Boolean succeeded) {
+    this.succeeded = succeeded;
     this.slot = slot;
     this.seqNum = facts.seqNum;
     this.index = facts.index;
@@ -111,10 +124,21 @@ public final class CompletedRequest {
     return isSealed() ? SEALED : STORED;
   }
 
-  /** Returns a copy without the answer. */
+  /** Returns a copy that reveals nothing of the answer. */
   CompletedRequest withoutAnswer() {
-    return new CompletedRequest(
-        slot, new Facts(seqNum, index, fingerprintHigh, fingerprintLow), null);
+    return new CompletedRequest(slot, facts(), null);
+  }
+
+  /** Returns a copy that keeps of the answer only whether the condition held. */
+  CompletedRequest withOnlySuccess() {
+    return new CompletedRequest(slot, facts(), null, succeeded().orElse(null));
+  }
+
+  /** Whether the condition held, if that is known. */
+  Optional<Boolean> succeeded() {
+    return answer == null || isSealed()
+        ? Optional.ofNullable(succeeded)
+        : Optional.of(AnswerCodec.decodeStored(answer).succeeded());
   }
 
   public boolean isSealed() {
@@ -143,8 +167,9 @@ public final class CompletedRequest {
     return answer != null && answer != SEAL && AnswerCodec.isRejection(answer);
   }
 
-  boolean hasEntries() {
-    return answer != null && answer != SEAL && AnswerCodec.decodeStored(answer).hasEntries();
+  /** Whether the answer, or what is left of it, may reveal something of stored keys. */
+  boolean revealsEntries() {
+    return answer == null || (answer != SEAL && AnswerCodec.decodeStored(answer).hasEntries());
   }
 
   int answerBytes() {

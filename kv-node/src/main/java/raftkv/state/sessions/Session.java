@@ -124,7 +124,7 @@ public final class Session {
   /** Returns the request as the user may see it: without entries that no user had asked for. */
   CompletedRequest visibleTo(long user, CompletedRequest done) {
     boolean anonymous = owner == NO_USER || done.index < ownedSince;
-    return user != NO_USER && anonymous && done.hasEntries() ? done.withoutAnswer() : done;
+    return user != NO_USER && anonymous && done.revealsEntries() ? done.withoutAnswer() : done;
   }
 
   boolean isOwnedBy(long currentEpoch) {

@@ -1,5 +1,6 @@
 package raftkv.state.sessions;
 
+import java.util.Optional;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -254,6 +255,18 @@ public final class Sessions {
         : slot.session.visibleTo(user, done).answerTo(print);
   }
 
+  /** Whether the condition of the request that was applied at the index held, if that is known. */
+  public Optional<Boolean> succeeded(RequestIdentity request, long index, long user) {
+    SessionSlot slot = byClient.get(request.clientId());
+    if (slot == null || slot.session.isClosedTo(user)) {
+      return Optional.empty();
+    }
+    CompletedRequest done = slot.session.completed.find(request.seqNum());
+    return done == null || done.index != index
+        ? Optional.empty()
+        : slot.session.visibleTo(user, done).succeeded();
+  }
+
   /** Returns the size of the stored answer to the request. */
   public int storedBytes(@Nullable RequestIdentity request) {
     SessionSlot slot = request == null ? null : byClient.get(request.clientId());
@@ -380,7 +393,7 @@ public final class Sessions {
   private void keepWithinBudget() {
     for (CompletedRequest oldest = toDrop(); oldest != null; oldest = toDrop()) {
       forget(oldest);
-      CompletedRequest rest = oldest.withoutAnswer();
+      CompletedRequest rest = oldest.withOnlySuccess();
       owned(oldest.slot).completed.replace(rest);
       hash.add(rest.hash());
     }

@@ -104,7 +104,7 @@ enum EtcdErrors {
       case NOT_READY -> ofUnreadyNode(refusal).status(refusal);
       case NOT_LEADER, NO_LEADER, NO_TARGET, TRANSFER_FAILED, TOO_STALE ->
           NO_LEADER.status(refusal);
-      case OVERLOADED, TOO_MANY_LEASES, LEASE_FULL -> TOO_MANY_REQUESTS.status(refusal);
+      case OVERLOADED, LEASE_FULL -> TOO_MANY_REQUESTS.status(refusal);
       case DISK_FULL, STORE_FULL -> NO_SPACE.status(refusal);
       case LEVEL_TOO_LOW -> NOT_CAPABLE.status(refusal);
       case STATE_DIVERGED -> CORRUPT.status(refusal);
@@ -130,7 +130,7 @@ enum EtcdErrors {
       case PERMISSION_DENIED -> PERMISSION_DENIED.status(refusal);
       case UNAUTHENTICATED, AUTH_CHANGE_REFUSED -> ofUsers(refusal);
       case VALUE_DAMAGED -> inOurWords(Code.DATA_LOSS, refusal);
-      case RESPONSE_TOO_LARGE -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
+      case RESPONSE_TOO_LARGE, TOO_MANY_LEASES -> inOurWords(Code.RESOURCE_EXHAUSTED, refusal);
       case INVALID_REQUEST,
           SEQ_NUM_REUSED,
           SEQ_NUM_TOO_OLD,

@@ -60,6 +60,8 @@ final class LimitMessages {
         .setDataBytes(machine.liveBytes())
         .setIndexBytes(machine.dataBytes())
         .setMaxIndexBytes(store.maxIndexBytes())
+        .setLeases(machine.leases().count())
+        .setMaxLeases(store.maxLeases())
         .setHistoryBytes(machine.historyBytes())
         .setHistoryHeapBytes(machine.historyHeapBytes())
         .setHistoryAgeMs(TimeUnit.NANOSECONDS.toMillis(store.historyAgeNanos()))

@@ -1,5 +1,6 @@
 package raftkv.api.kv;
 
+import raftkv.state.auth.Rights;
 import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.WriteRequest;
@@ -43,9 +44,13 @@ final class RequestOutcomeMethod
         answerBy,
         call,
         machine -> {
-          RequestOutcome outcome =
-              machine.requestOutcome(query, call.credentials().rights(machine));
-          return response(outcome, data).setHeader(data.header()).build();
+          Rights caller = call.credentials().rights(machine);
+          RequestOutcome outcome = machine.requestOutcome(query, caller);
+          GetRequestOutcomeResponse.Builder response = response(outcome, data);
+          if (!response.hasError()) {
+            machine.succeeded(asked, outcome.index(), caller).ifPresent(response::setSucceeded);
+          }
+          return response.setHeader(data.header()).build();
         });
   }
 
