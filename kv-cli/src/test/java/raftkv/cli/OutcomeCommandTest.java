@@ -1,5 +1,9 @@
 package raftkv.cli;
 
+import raftkv.client.session.RequestId;
+import raftkv.testing.KvCluster;
+import java.util.function.Function;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
@@ -9,8 +13,8 @@ import org.junit.jupiter.api.Timeout;
 import raftkv.cli.CallFixture.Call;
 import raftkv.proto.kv.v1.GetRequestOutcomeRequest;
 
-/** The command outcome for sessions with a start, which servers require after an eviction. */
-@Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+/** The command outcome, and what it and a retry say about a condition. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class OutcomeCommandTest {
   private final CallFixture fixture = new CallFixture();
 
@@ -32,6 +36,49 @@ class OutcomeCommandTest {
         .hasSize(2)
         .allSatisfy(
             asked -> assertThat(((GetRequestOutcomeRequest) asked).getSessionStart()).isEqualTo(3));
+  }
+
+  @Test
+  void aFailedConditionIsReportedEvenAfterItsResponseWasDropped() {
+    try (KvCluster cluster = KvCluster.builder().nodes(1).memoryPerNode(64 << 20).start()) {
+      Function<String, Call> cli =
+          line -> fixture.call(Map.of("KV_ENDPOINTS", cluster.endpoint(1)), line.split(" "));
+      String large = "v".repeat(1 << 20);
+      cluster.client().put("k", large);
+      String lost = "cas k new --if-absent --client-id me --seq 1";
+      String won = "cas other " + large + " --if-absent --client-id me --seq 2";
+      cli.apply(lost);
+      cli.apply(won);
+      assertOutcomes(cli);
+
+      for (int other = 0; other < 8; other++) {
+        cli.apply("cas k new --if-absent --seq 1 --client-id other" + other);
+      }
+
+      assertThat(cluster.client().fateOf(new RequestId("me", 1)).answer()).isNull();
+      assertOutcomes(cli);
+      assertThat(cli.apply(lost).code()).isEqualTo(1);
+      assertThat(cli.apply(lost).err()).contains("condition not met").doesNotContain("applied");
+      assertThat(cli.apply(won).code()).isZero();
+
+      cli.apply("snapshot");
+      cluster.restart(1);
+      cluster.awaitReady();
+      Call forgotten = cli.apply("outcome --client-id me --seq 1");
+      assertThat(forgotten.out()).startsWith("RESULT_FORGOTTEN at index");
+      assertThat(forgotten.code()).isEqualTo(4);
+      assertThat(cli.apply(lost).code()).isEqualTo(4);
+    }
+  }
+
+  private static void assertOutcomes(Function<String, Call> cli) {
+    Call lost = cli.apply("outcome --client-id me --seq 1");
+    Call won = cli.apply("outcome --client-id me --seq 2 --cancel -o json");
+
+    assertThat(lost.out()).startsWith("CONDITION_FAILED at index");
+    assertThat(lost.code()).isEqualTo(1);
+    assertThat(won.out()).contains("\"outcome\":\"APPLIED\"", "\"succeeded\":true");
+    assertThat(won.code()).isZero();
   }
 
   @Test

@@ -24,6 +24,7 @@ final class ClientMethods {
         """
         KvClient: put put put putWithTtl get get delete delete deleteIf deleteRange txn txn list
         KvClient: compareAndSet compareAndSet count count watch cache openLease fateOf cancel
+        KvClient: conditionHeld
         KvClient: lock tryLock tryLock lockInterruptibly
         KvClient: elect elect tryElect electInterruptibly leaderOf
         KvCache: awaitIndex
@@ -36,7 +37,7 @@ final class ClientMethods {
         """
         AsyncKv: put put put get delete deleteIf deleteRange compareAndSet txn list list count count
         AsyncKv: deleteOmittingEntry
-        AsyncKv: watch openLease lock lock elect leaderOf fateOf cancel
+        AsyncKv: watch openLease lock lock elect leaderOf fateOf cancel conditionHeld
         AuthCalls: enable disable isEnabled addUser addUserWithoutPassword deleteUser changePassword
         AuthCalls: grantRole revokeRole users rolesOf addRole deleteRole roles permissionsOf
         AuthCalls: grantPermission revokePermission
