@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -107,13 +108,19 @@ final class GuardedCommand {
     }
     Countdown countdown = new Countdown(() -> timeToRun(lock), System::nanoTime);
     OptionalInt code =
-        ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), null)
+        ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), stdin())
             .await(stop, countdown::timeToRun, () -> timeToExit(lock));
     if (code.isEmpty()) {
       // Reported only now, because a write to stderr can block.
       reportLoss(lock, exit, "stopped the command, token " + lock.token());
     }
     return code.orElse(ExitCode.UNKNOWN);
+  }
+
+  /** The program shares stdin, unless it would take the rest of a script from there. */
+  private byte @Nullable [] stdin() {
+    boolean isTaken = root.terminal().in() instanceof ShellBlock block && block.isInScript();
+    return isTaken ? new byte[0] : null;
   }
 
   private Duration timeToExit(Holding lock) {

@@ -139,7 +139,7 @@ final class PutCommand implements Subcommand {
   private static Map<String, KvValue> valuesOf(String file, RootCommand shared) throws IOException {
     Map<String, KvValue> values = new LinkedHashMap<>();
     InputStream in = Input.of(file, shared.terminal().in());
-    String name = file.equals("-") ? "stdin" : file;
+    String name = Input.isStdin(file) ? "stdin" : file;
     long heldBytes = 0;
     FormatWarnings doubts = new FormatWarnings();
     try (LoadFile.Lines lines =
@@ -151,9 +151,7 @@ final class PutCommand implements Subcommand {
               name
                   + " is too large for --from: use 'kv-cli load --raw', or raise -Xmx in KV_JAVA_OPTS");
         }
-        // Values that are not UTF-8 get a note of their own.
-        doubts.add(
-            lines.number(), entry.value() instanceof KvValue.Raw ? null : lines.otherFormat());
+        doubts.add(lines, entry);
         if (values.put(entry.key(), entry.value()) != null) {
           throw lines.mistake("duplicate key '" + entry.key() + "'");
         }
@@ -174,10 +172,6 @@ final class PutCommand implements Subcommand {
    */
   private int putAll(RootCommand shared, Map<String, KvValue> values, WriteOptions options) {
     ResultPrinter printer = new ResultPrinter(shared);
-    long bytes = values.values().stream().filter(KvValue.Raw.class::isInstance).count();
-    if (bytes > 0) {
-      printer.note("values that are not UTF-8, stored as bytes: " + bytes);
-    }
     AtomicInteger stored = new AtomicInteger();
     BulkRequests writes = new BulkRequests(BulkRequests.SMALL_RESPONSES);
     values.forEach(

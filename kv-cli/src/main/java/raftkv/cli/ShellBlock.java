@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import java.util.function.Consumer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,11 +18,13 @@ final class ShellBlock extends InputStream {
 
   private final ShellInput input;
   private final ShellLine command;
+  private final Consumer<String> warnings;
   private @Nullable InputStream content;
   private boolean isCancelled;
   private boolean hasEnded;
 
-  ShellBlock(ShellInput input, ShellLine command) {
+  ShellBlock(ShellInput input, ShellLine command, Consumer<String> warnings) {
+    this.warnings = warnings;
     this.input = input;
     this.command = command;
   }
@@ -34,6 +37,11 @@ final class ShellBlock extends InputStream {
   @Override
   public int read(byte[] into, int offset, int length) throws IOException {
     return content().read(into, offset, length);
+  }
+
+  /** Whether the stdin of this process holds a script, which nothing else may read. */
+  boolean isInScript() {
+    return input instanceof ScriptInput;
   }
 
   /** Whether some of the command's input may still be unread after it exited with this code. */
@@ -65,10 +73,6 @@ final class ShellBlock extends InputStream {
 
   /** Rejects a transaction that was evidently not meant to end where it does. */
   private void checkComplete(String txn) throws IOException {
-    if (txn.strip().lines().anyMatch(String::isBlank)) {
-      throw new UsageError(
-          "the transaction has a line of only spaces: remove it, or empty it to end the transaction");
-    }
     boolean endsInClause =
         statements(txn.lines())
             .reduce((first, last) -> last)
@@ -91,6 +95,8 @@ final class ShellBlock extends InputStream {
   /** Holds one line at a time, so that the reader decides how much input is too much. */
   private final class Lines extends InputStream {
     private InputStream line = InputStream.nullInputStream();
+    private @Nullable String unmeantEnd;
+    private boolean mayWarn = !command.isTxn();
 
     @Override
     public int read() throws IOException {
@@ -108,10 +114,24 @@ final class ShellBlock extends InputStream {
         if (text == null || text.isEmpty()) {
           hasEnded = true;
         } else {
+          checkForMissedEnd(text);
           line = new ByteArrayInputStream((text + '\n').getBytes(StandardCharsets.UTF_8));
         }
       }
       return line;
+    }
+
+    /** If the empty line is missing, the commands after it are taken for input. */
+    private void checkForMissedEnd(String text) {
+      if (text.matches("[\\s\\h]+")) {
+        unmeantEnd =
+            input.aboutLine("it has only spaces: empty it to end the command's input, or remove it");
+      } else if (unmeantEnd != null) {
+        throw new UsageError(unmeantEnd);
+      } else if (mayWarn && Commands.names().contains(text.strip().split("\\s", 2)[0])) {
+        mayWarn = false;
+        warnings.accept("it is read as input: if it is a command, put an empty line before it");
+      }
     }
 
     private @Nullable String next() throws IOException {

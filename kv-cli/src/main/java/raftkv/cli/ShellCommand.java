@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import java.util.function.Consumer;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Objects;
@@ -64,18 +65,21 @@ final class ShellCommand implements Subcommand {
 
   private static int run(RootCommand shared, ShellInput input, String text) throws IOException {
     ShellLine line;
+    Consumer<String> warnings =
+        doubt -> new ResultPrinter(shared).note("warning: " + input.aboutLine(doubt));
     try {
       line = new ShellLine(Word.all(text));
       if (line.isTxnClause()) {
         throw new UsageError("'" + text.strip() + "' is outside a transaction");
       }
+      ForeignSyntax.check(line.words(), line.isDelete(), warnings);
     } catch (UsageError syntax) {
       // Nobody can tell where this command ends: a quoted value may continue on the next lines.
-      int code = report(shared, syntax);
+      int code = report(shared, new UsageError(input.aboutLine(String.valueOf(syntax.getMessage()))));
       input.discard(new ResultPrinter(shared));
       return code;
     }
-    ShellBlock stdin = new ShellBlock(input, line);
+    ShellBlock stdin = new ShellBlock(input, line, warnings);
     int code = line.words().isEmpty() ? ExitCode.DONE : execute(shared, stdin, line);
     if (stdin.mayContinueAfter(code)) {
       input.discard(new ResultPrinter(shared));

@@ -15,6 +15,11 @@ interface ShellInput {
    */
   @Nullable String next(String prompt) throws IOException;
 
+  /** Adds the position of the last line to a message, if the user cannot see it. */
+  default String aboutLine(String message) {
+    return message;
+  }
+
   /** Returns lines that have already arrived, without consuming them or waiting for more. */
   Stream<String> preview() throws IOException;
 

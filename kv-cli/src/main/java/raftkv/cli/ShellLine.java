@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import raftkv.cli.common.Input;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -12,10 +13,10 @@ record ShellLine(List<Word> words) {
   /** Splits a line without regard to quotes, so that even a malformed line can be examined. */
   static ShellLine approximate(String line) {
     return new ShellLine(
-        Arrays.stream(line.split("[\\s\\h\ufeff]+"))
+        Arrays.stream(line.split("[\\s\\h]+"))
             .filter(word -> !word.isEmpty())
             .takeWhile(word -> !word.startsWith("#"))
-            .map(word -> new Word(word, false))
+            .map(Word::bare)
             .toList());
   }
 
@@ -37,11 +38,16 @@ record ShellLine(List<Word> words) {
     return command().equals("txn");
   }
 
+  /** Whether any of the line's arguments may name keys to delete. */
+  boolean isDelete() {
+    return command().equals("del");
+  }
+
   /** Whether the line asks for a value or a file from stdin. */
   boolean namesStdin() {
     return READING_STDIN.contains(command())
         && !hasLiteralDash()
-        && words.stream().anyMatch(word -> word.text().matches("(--.*=)?-"));
+        && words.stream().anyMatch(word -> Input.isStdin(word.text().replaceFirst("^--.*=", "")));
   }
 
   /**

@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import raftkv.cli.common.TextLines;
 import raftkv.cli.common.ForgottenResult;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -67,12 +68,8 @@ final class TxnCommand implements Subcommand {
     try (InputStream in = Input.of(file, shared.terminal().in())) {
       bytes = Input.all(in, "the transaction");
     }
-    Utf8.begin(new ByteArrayInputStream(bytes), "the transaction");
-    String text = Utf8.text(bytes, 0, bytes.length);
-    if (text == null) {
-      throw new UsageError("the transaction is not UTF-8");
-    }
-    Txn txn = TxnScript.parse(text, shared::key);
+    TextLines lines = TextLines.ofCommands(new ByteArrayInputStream(bytes), "the transaction");
+    Txn txn = TxnScript.parse(lines, shared::key, new ResultPrinter(shared)::note);
     try {
       return print(new ResultPrinter(shared), txn, shared.client().txn(txn, flags.options()));
     } catch (KvException failure) {

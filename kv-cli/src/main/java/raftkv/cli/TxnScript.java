@@ -1,5 +1,11 @@
 package raftkv.cli;
 
+import java.time.Duration;
+import java.util.regex.Pattern;
+import java.util.regex.Matcher;
+import raftkv.cli.common.TextLines;
+import java.util.function.Consumer;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -46,6 +52,9 @@ final class TxnScript {
           "version", Property.VERSION,
           "lease", Property.LEASE_ID);
 
+  private static final Pattern OPTION_WITH_VALUE =
+      Pattern.compile("(--[a-z-]+)=(.+)", Pattern.DOTALL);
+
   private final List<Compare> conditions = new ArrayList<>();
   private final List<TxnOperation> then = new ArrayList<>();
   private final List<TxnOperation> otherwise = new ArrayList<>();
@@ -62,15 +71,17 @@ final class TxnScript {
    * @param keyOf converts a word to the key that it names
    * @throws UsageError if a line is malformed; it names the line
    */
-  static Txn parse(String text, UnaryOperator<String> keyOf) {
+  static Txn parse(TextLines lines, UnaryOperator<String> keyOf, Consumer<String> warnings)
+      throws IOException {
     TxnScript script = new TxnScript(keyOf);
-    int number = 0;
-    for (Iterator<String> lines = text.lines().iterator(); lines.hasNext(); ) {
-      number++;
+    for (byte[] line = lines.next(); line != null; line = lines.next()) {
+      String text = lines.text(line, lines.number());
       try {
-        script.add(Word.all(lines.next()));
+        script.add(
+            Word.all(text),
+            doubt -> warnings.accept("warning: " + lines.about(lines.number(), doubt)));
       } catch (UsageError mistake) {
-        throw new UsageError("line " + number + ": " + mistake.getMessage());
+        throw lines.mistake(lines.number(), String.valueOf(mistake.getMessage()));
       }
     }
     if (script.then.isEmpty() && script.otherwise.isEmpty()) {
@@ -79,12 +90,15 @@ final class TxnScript {
     return new Txn(script.conditions, script.then, script.otherwise);
   }
 
-  private void add(List<Word> words) {
+  private void add(List<Word> words, Consumer<String> warnings) {
     if (words.isEmpty()) {
       return;
     }
     Word first = words.get(0);
     List<Word> rest = words.subList(1, words.size());
+    List<Word> arguments =
+        rest.stream().filter(word -> !first.is("if") || !RELATIONS.containsKey(word.text())).toList();
+    ForeignSyntax.check(arguments, first.is("del"), warnings);
     if (first.is("if")) {
       if (!then.isEmpty() || afterElse) {
         throw new UsageError("conditions must come before all operations");
@@ -96,8 +110,23 @@ final class TxnScript {
       }
       afterElse = true;
     } else {
-      (afterElse ? otherwise : then).add(operation(first, rest));
+      (afterElse ? otherwise : then).add(operation(first, withOptionsSplit(rest)));
     }
+  }
+
+  /** Turns {@code --option=value} into two words. An empty value is probably a mistake. */
+  private static List<Word> withOptionsSplit(List<Word> words) {
+    List<Word> split = new ArrayList<>();
+    for (Word word : words) {
+      Matcher option = OPTION_WITH_VALUE.matcher(word.text());
+      if (!word.isQuoted() && option.matches()) {
+        split.add(Word.bare(option.group(1)));
+        split.add(new Word(option.group(2), true, true));
+      } else {
+        split.add(word);
+      }
+    }
+    return split;
   }
 
   private Compare condition(List<Word> words) {
@@ -154,31 +183,39 @@ final class TxnScript {
     };
   }
 
+  /** As on the command line, the option may stand before, between or after the arguments. */
   private TxnOperation.Put put(List<Word> words) {
-    if (words.size() != 2 && words.size() != 4) {
+    List<String> operands = new ArrayList<>();
+    List<UnaryOperator<TxnOperation.Put>> lifetimes = new ArrayList<>();
+    for (Iterator<Word> rest = words.iterator(); rest.hasNext(); ) {
+      Word word = rest.next();
+      if (word.is("--ttl") && rest.hasNext()) {
+        Duration ttl = DurationText.parse(rest.next().text());
+        lifetimes.add(put -> put.withTtl(ttl));
+      } else if (word.is("--lease") && rest.hasNext()) {
+        long lease = number(rest.next().text());
+        lifetimes.add(put -> put.underLease(lease));
+      } else {
+        operands.add(operand(word));
+      }
+    }
+    if (operands.size() != 2) {
       throw new UsageError("put requires a key and a value; quote arguments that contain spaces");
     }
-    TxnOperation.Put put =
-        TxnOperation.put(keyOf.apply(operand(words.get(0))), operand(words.get(1)));
-    if (words.size() == 2) {
-      return put;
+    if (lifetimes.size() > 1) {
+      throw new UsageError("put takes only one --ttl TIME or --lease ID");
     }
-    String value = words.get(3).text();
-    if (words.get(2).is("--lease")) {
-      return put.underLease(number(value));
-    }
-    if (!words.get(2).is("--ttl")) {
-      throw new UsageError("only --ttl TIME or --lease ID may follow the value");
-    }
-    return put.withTtl(DurationText.parse(value));
+    TxnOperation.Put put = TxnOperation.put(keyOf.apply(operands.get(0)), operands.get(1));
+    return lifetimes.isEmpty() ? put : lifetimes.get(0).apply(put);
   }
 
   private String only(List<Word> words, String operation, String what) {
-    if (words.size() != 1) {
+    List<String> operands = words.stream().map(TxnScript::operand).toList();
+    if (operands.size() != 1) {
       throw new UsageError(
           operation + " requires " + what + "; quote arguments that contain spaces");
     }
-    return keyOf.apply(operand(words.get(0)));
+    return keyOf.apply(operands.get(0));
   }
 
   /** Returns a key or value. An option in its place is a mistake, as on the command line. */

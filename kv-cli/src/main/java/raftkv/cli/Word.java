@@ -8,10 +8,15 @@ import raftkv.cli.common.UsageError;
  * A word of a line, as transactions and the shell read them.
  *
  * @param isQuoted whether it stood in quotes; then it is never a keyword
+ * @param hasQuotes whether it did, or the value after its {@code --option=}
  */
-record Word(String text, boolean isQuoted) {
+record Word(String text, boolean isQuoted, boolean hasQuotes) {
   /** Editors substitute these for ASCII quotes. Taken literally, they would name another key. */
   private static final String TYPOGRAPHIC_QUOTES = "‘’‚“”„";
+
+  static Word bare(String text) {
+    return new Word(text, false, false);
+  }
 
   boolean is(String keyword) {
     return !isQuoted && text.equals(keyword);
@@ -23,8 +28,7 @@ record Word(String text, boolean isQuoted) {
    */
   static List<Word> all(String line) {
     List<Word> words = new ArrayList<>();
-    // Concatenated files have a byte-order mark on any line.
-    int at = line.startsWith("\ufeff") ? 1 : 0;
+    int at = 0;
     while (at < line.length() && line.charAt(at) != '#') {
       at = Character.isWhitespace(line.charAt(at)) ? at + 1 : read(line, at, words);
     }
@@ -44,12 +48,12 @@ record Word(String text, boolean isQuoted) {
       throw new UsageError(bare + " has a typographic quote: use \" or ', or quote the whole word");
     }
     if (first != '"' && first != '\'') {
-      words.add(new Word(bare, false));
+      words.add(bare(bare));
       return end;
     }
     StringBuilder text = new StringBuilder(bare.substring(0, value));
     int after = quoted(line, from + value, text);
-    words.add(new Word(text.toString(), value == 0));
+    words.add(new Word(text.toString(), value == 0, true));
     return after;
   }
 

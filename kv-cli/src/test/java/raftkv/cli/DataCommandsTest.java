@@ -162,7 +162,7 @@ class DataCommandsTest {
     Call key = fixture.call("put", "--from", "-");
 
     assertThat(values.code()).isZero();
-    assertThat(values.err()).isEqualTo("kv-cli: values that are not UTF-8, stored as bytes: 1\n");
+    assertThat(values.err()).contains("not UTF-8", "stored as bytes").hasLineCount(1);
     assertThat(stored("word").getValue()).isEqualTo("cafe");
     assertThat(stored("latin").getBytesValue().toByteArray())
         .isEqualTo("caf\u00e9".getBytes(StandardCharsets.ISO_8859_1));

@@ -133,7 +133,7 @@ class ShellTest {
   void lineThatIsNotUtf8StopsTheScript() {
     fixture.stdin("txn\nput a café\nput b 2\n".getBytes(StandardCharsets.ISO_8859_1));
 
-    assertThat(fixture.call("shell").err()).contains("line 2 is not UTF-8");
+    assertThat(fixture.call("shell").err()).contains("line 2 of the script: it is not UTF-8");
     assertThat(fixture.cluster().store().entries("")).isEmpty();
   }
 }

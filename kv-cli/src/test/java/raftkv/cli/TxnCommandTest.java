@@ -74,6 +74,14 @@ class TxnCommandTest {
         .contains("\"lease_id\":\"257\"", "\"value\":\"1\"", "{\"deleted\":1}");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"put a 1 --ttl=30s", "put --ttl 30s a 1", "put a --ttl='30s' 1"})
+  void optionsAreWrittenAsOnTheCommandLine(String put) {
+    Call call = txn(put + "\nget a\ndel --prefix=a\n", "-o", "json");
+
+    assertThat(call.out()).contains("\"lease_id\"", "\"value\":\"1\"", "{\"deleted\":1}");
+  }
+
   @Test
   void numbersOfAnEntryAreConditionsToo() {
     fixture.call("put", "a", "1");
@@ -86,27 +94,27 @@ class TxnCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "if a                  | line 2: expected 'if KEY",
-        "if a ~ 1              | line 2: expected 'if KEY",
-        "if a size = 1         | line 2: unknown property 'size'",
-        "if a index = x        | line 2: invalid number 'x'",
-        "put a                 | line 2: put requires a key and a value",
-        "put a 1 --ttl soon    | line 2: invalid duration 'soon'",
-        "put a \"1             | line 2: unterminated quote",
-        "put a \"1\"2          | line 2: a space must follow the closing quote",
-        "if “a” absent         | line 2: “a” has a typographic quote",
-        "del --prefix=a        | line 2: unexpected option '--prefix=a'",
-        "put a --ttl=5s        | line 2: unexpected option '--ttl=5s'",
-        "put a \"\\x\"         | line 2: invalid escape in quotes",
-        "del a b               | line 2: del requires a key",
-        "frob a                | line 2: unknown keyword 'frob'",
-        "else                  | line 2: 'else' must be on its own line",
+        "if a                  | expected 'if KEY",
+        "if a ~ 1              | expected 'if KEY",
+        "if a size = 1         | unknown property 'size'",
+        "if a index = x        | invalid number 'x'",
+        "put a                 | put requires a key and a value",
+        "put a 1 --ttl soon    | invalid duration 'soon'",
+        "put a \"1             | unterminated quote",
+        "put a \"1\"2          | a space must follow the closing quote",
+        "if “a” absent         | “a” has a typographic quote",
+        "del --prefix=         | unexpected option '--prefix='",
+        "put a --ttl=5s        | put requires a key and a value",
+        "put a \"\\x\"         | invalid escape in quotes",
+        "del a b               | del requires a key",
+        "frob a                | unknown keyword 'frob'",
+        "else                  | '''else'' must be on its own line'",
       })
   void mistakeIsNamedWithItsLineAndNothingIsSent(String line, String message) {
     Call call = txn("# a comment\n" + line + "\n");
 
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(call.err()).startsWith("kv-cli: ").contains(message);
+    assertThat(call.err()).startsWith("kv-cli: ").contains("line 2 of the transaction: " + message);
     assertThat(fixture.cluster().node(1).received()).isEmpty();
   }
 

@@ -29,9 +29,17 @@ public final class Input extends InputStream {
     return new Input(Files.newInputStream(file));
   }
 
-  /** Opens a file by its name; - means stdin. */
+  /**
+   * Whether a file name means the command's stdin. In the shell, that is not the stdin of the
+   * process, which holds the script.
+   */
+  public static boolean isStdin(String name) {
+    return name.equals("-") || name.equals("/dev/stdin") || name.equals("/dev/fd/0");
+  }
+
+  /** Opens a file by its name, or returns stdin. */
   public static InputStream of(String name, InputStream stdin) throws IOException {
-    return name.equals("-") ? stdin : of(Path.of(name));
+    return isStdin(name) ? stdin : of(Path.of(name));
   }
 
   /**

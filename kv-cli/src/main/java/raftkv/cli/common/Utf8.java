@@ -9,10 +9,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.KvValue;
 
-/** Decodes UTF-8, and refuses files in other Unicode encodings. */
+/** Decodes UTF-8, and refuses files that are not text or are in another Unicode encoding. */
 public final class Utf8 {
-  private static final int SAMPLE = 4_096;
-  private static final byte[] MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
+  /** The advice for text in a legacy code page. */
+  public static final String CONVERT =
+      "convert the file, for example with 'iconv -f WINDOWS-1252 -t UTF-8'";
+
+  private static final String GZIP_START = "\u001f\u008b";
 
   /** The magic number of a backup, and the first byte of its version. */
   private static final String BACKUP_START = "RKVN\0";
@@ -38,25 +41,28 @@ public final class Utf8 {
   }
 
   /**
-   * Skips the byte-order mark at the beginning of a file, if there is one.
+   * Checks the first bytes of a file.
    *
-   * @param in the file at its beginning; supports mark and reset
-   * @throws UsageError if the file is a backup, UTF-16 or UTF-32
+   * @throws UsageError if the file is not text, or is UTF-16 or UTF-32
    */
-  public static void begin(InputStream in, String name) throws IOException {
-    in.mark(SAMPLE);
-    byte[] sample = in.readNBytes(SAMPLE);
-    in.reset();
-    if (new String(sample, StandardCharsets.ISO_8859_1).startsWith(BACKUP_START)) {
+  static void checkBeginning(byte[] sample, String name) {
+    String bytes = new String(sample, StandardCharsets.ISO_8859_1);
+    if (bytes.startsWith(BACKUP_START)) {
       throw new UsageError(name + " is a backup: use 'kv-server restore' or 'kv-server extract'");
+    }
+    if (bytes.startsWith(GZIP_START)) {
+      throw new UsageError(name + " is compressed with gzip: pipe it through 'gunzip -c'");
     }
     String other = otherEncoding(sample);
     if (other != null) {
       throw new UsageError(
           name + " is " + other + ": convert it with 'iconv -f " + other + " -t UTF-8'");
     }
-    if (sample.length >= 3 && Arrays.equals(sample, 0, 3, MARK, 0, 3)) {
-      in.skipNBytes(3);
+    // A value may have any bytes, but the key or command before it is text.
+    String firstWord = text(sample, 0, bytes.split("\\s", 2)[0].length());
+    boolean startsAsText = firstWord != null && firstWord.chars().noneMatch(Character::isISOControl);
+    if (!startsAsText && bytes.indexOf(0) >= 0) {
+      throw new UsageError(name + " is not a text file: decompress it, or save it as plain text");
     }
   }
 

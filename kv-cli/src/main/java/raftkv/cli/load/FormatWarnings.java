@@ -1,5 +1,7 @@
 package raftkv.cli.load;
 
+import java.util.HashSet;
+import java.util.Set;
 import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +11,11 @@ import org.jspecify.annotations.Nullable;
  * nevertheless.
  */
 public final class FormatWarnings {
+  /** Later keys are compared with these, but not remembered. They take about 6 MB. */
+  static final int MAX_REMEMBERED_KEYS = 100_000;
+
+  private final Set<Long> keyHashes = new HashSet<>();
+
   /** The first line of each format. */
   private final Map<OtherFormat, Long> first = new EnumMap<>(OtherFormat.class);
 
@@ -19,7 +26,18 @@ public final class FormatWarnings {
     return "warning: " + fileName + " has no entries";
   }
 
-  public void add(long line, @Nullable OtherFormat format) {
+  /** Judges the line from which the entry was just read. */
+  public void add(LoadFile.Lines lines, LoadEntry entry) {
+    add(lines.number(), lines.otherFormat());
+    long hash = entry.key().chars().asLongStream().reduce(1, (sum, next) -> sum * 1_000_003 + next);
+    if (keyHashes.contains(hash)) {
+      add(lines.number(), OtherFormat.REPEATED_KEY);
+    } else if (keyHashes.size() < MAX_REMEMBERED_KEYS) {
+      keyHashes.add(hash);
+    }
+  }
+
+  private void add(long line, @Nullable OtherFormat format) {
     if (format != null) {
       first.putIfAbsent(format, line);
       count.merge(format, 1L, Long::sum);
@@ -41,6 +59,6 @@ public final class FormatWarnings {
               .append(format.title())
               .append(first.size() > 2 ? "" : " (" + format.help() + ")");
         });
-    return sentence.isEmpty() ? "" : sentence + ": loaded unchanged";
+    return sentence.isEmpty() ? "" : sentence + ": loaded anyway";
   }
 }

@@ -98,8 +98,7 @@ public record LoadEntry(String key, KvValue value, int bytes) {
   private static @Nullable LoadEntry parseProperty(byte[] line, int length, Limits limits) {
     String text = Utf8.text(line, 0, length);
     if (text == null) {
-      throw new UsageError(
-          "it is not UTF-8: convert the file, for example with 'iconv -f ISO-8859-1 -t UTF-8'");
+      throw new UsageError("it is not UTF-8: " + Utf8.CONVERT);
     }
     Properties parsed = new Properties();
     try {
@@ -155,7 +154,7 @@ public record LoadEntry(String key, KvValue value, int bytes) {
     String value =
         ExportFormat.value(entry.value().toBytes(), entry.value() instanceof KvValue.Text);
     String line = key + '\t' + value;
-    return OtherFormat.of(line, Style.ESCAPED) == null
+    return OtherFormat.of(line, Style.ESCAPED, true) == null
         ? line
         : withEscapedBeginning(key) + '\t' + withEscapedBeginning(value);
   }

@@ -1,5 +1,8 @@
 package raftkv.cli.load;
 
+import java.io.ByteArrayOutputStream;
+import raftkv.cli.common.TextLines.BareCr;
+import raftkv.cli.common.TextLines;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -56,7 +59,7 @@ public final class LoadFile implements AutoCloseable {
   public static LoadFile open(
       String name, InputStream stdin, LoadEntry.Style style, LoadEntry.Limits limits)
       throws IOException {
-    if (name.equals("-")) {
+    if (Input.isStdin(name)) {
       return new LoadFile("stdin", copyOf(stdin), true, style, limits);
     }
     Path path = Path.of(name);
@@ -92,9 +95,9 @@ public final class LoadFile implements AutoCloseable {
     try (Lines lines = lines()) {
       FormatWarnings doubts = new FormatWarnings();
       long entries = 0;
-      while (lines.next() != null) {
+      for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
         entries++;
-        doubts.add(lines.number(), lines.otherFormat());
+        doubts.add(lines, entry);
       }
       return new Facts(entries, lines.digest(), doubts.toString());
     } catch (UsageError bad) {
@@ -124,15 +127,15 @@ public final class LoadFile implements AutoCloseable {
   /** Reads the entries in order. */
   public static final class Lines implements AutoCloseable {
     private final MessageDigest digest = sha256();
-    private final InputStream in;
+    private final InputStream file;
+    private final TextLines text;
     private final String name;
     private final LoadEntry.Style style;
     private final LoadEntry.Limits limits;
     private final List<byte[]> prefixes = new ArrayList<>();
-    private byte[] line = new byte[8 << 10];
+    private byte[] line = {};
     private int length;
     private long number;
-    private long linesRead;
 
     /** Whether the first line of an export was read, but not its last one. */
     private boolean insideExport;
@@ -144,16 +147,16 @@ public final class LoadFile implements AutoCloseable {
      *
      * @param name the name of the file for messages
      */
-    public Lines(InputStream file, String name, LoadEntry.Style style, LoadEntry.Limits limits)
-        throws IOException {
+    public Lines(InputStream file, String name, LoadEntry.Style style, LoadEntry.Limits limits) {
+      this.file = file;
       this.name = name;
       this.style = style;
       this.limits = limits;
       if (style != LoadEntry.Style.ESCAPED) {
         digest.update((byte) (style == LoadEntry.Style.RAW ? 'r' : 'p'));
       }
-      in = new BufferedInputStream(new DigestInputStream(file, digest), 64 << 10);
-      Utf8.begin(in, name);
+      BareCr bareCr = style == LoadEntry.Style.PROPERTIES ? BareCr.ENDS_LINE : BareCr.IS_DATA;
+      text = new TextLines(new DigestInputStream(file, digest), name, bareCr, limits.maxLineBytes(style));
     }
 
     /** The line number of the last entry, from 1. */
@@ -172,9 +175,9 @@ public final class LoadFile implements AutoCloseable {
     }
 
     /** Returns the format that the last line resembles, or null if it looks like an entry. */
-    public @Nullable OtherFormat otherFormat() {
-      String text = Utf8.text(line, 0, length);
-      return text == null ? OtherFormat.CODE_PAGE : OtherFormat.of(text, style);
+    @Nullable OtherFormat otherFormat() {
+      String decoded = Utf8.text(line, 0, length);
+      return decoded == null ? OtherFormat.CODE_PAGE : OtherFormat.of(decoded, style, insideExport);
     }
 
     /** Returns the next entry, or null at the end. */
@@ -226,14 +229,18 @@ public final class LoadFile implements AutoCloseable {
           && new String(line, 0, mark.length(), StandardCharsets.ISO_8859_1).equals(mark);
     }
 
-    private byte[] keyAfter(String mark) {
-      // A key has no plain space or tab, so an editor has added those at the end.
+    /** The length without trailing spaces and tabs, which editors add even to marks. */
+    private int endOfText() {
       int end = length;
-      while (line[end - 1] == ' ' || line[end - 1] == '\t') {
+      while (end > 0 && (line[end - 1] == ' ' || line[end - 1] == '\t')) {
         end--;
       }
+      return end;
+    }
+
+    private byte[] keyAfter(String mark) {
       try {
-        return Escapes.undone(line, mark.length(), end);
+        return Escapes.undone(line, mark.length(), endOfText());
       } catch (UsageError bad) {
         throw mistake(String.valueOf(bad.getMessage()));
       }
@@ -255,12 +262,12 @@ public final class LoadFile implements AutoCloseable {
 
     /** Whether the line is the first or the last one of an export. These are not entries. */
     private boolean isExportMark() {
-      if (length == 0 || line[0] != '\\' || length > ExportFormat.BEGIN.length()) {
+      if (length == 0 || line[0] != '\\' || endOfText() > ExportFormat.BEGIN.length()) {
         return false;
       }
-      String text = new String(line, 0, length, StandardCharsets.ISO_8859_1);
-      boolean begins = text.equals(ExportFormat.BEGIN);
-      if (!begins && !text.equals(ExportFormat.END)) {
+      String mark = new String(line, 0, endOfText(), StandardCharsets.ISO_8859_1);
+      boolean begins = mark.equals(ExportFormat.BEGIN);
+      if (!begins && !mark.equals(ExportFormat.END)) {
         return false;
       }
       if (style != LoadEntry.Style.ESCAPED) {
@@ -289,92 +296,60 @@ public final class LoadFile implements AutoCloseable {
 
     /** Creates an error about the last line. */
     public UsageError mistake(String what) {
-      return new UsageError("line " + number + " of " + name + ": " + what);
+      return text.mistake(number, what);
     }
 
-    /** Reads one line without its line end. Returns false at the end of the file. */
+    /** Reads one line; a blank one is empty. Returns false at the end of the file. */
     private boolean read() throws IOException {
-      length = 0;
-      number = linesRead + 1;
-      if (!append()) {
+      byte[] next = text.next();
+      if (next == null) {
         return false;
       }
-      if (style == LoadEntry.Style.PROPERTIES) {
-        completeProperty();
-      }
-      length = isBlank() ? 0 : length;
+      number = text.number();
+      line = style == LoadEntry.Style.PROPERTIES ? property(next) : next;
+      length = line.length;
+      length = endOfText() == 0 ? 0 : length;
       return true;
     }
 
-    /** Drops a comment, or joins the lines that continue a property. */
-    private void completeProperty() throws IOException {
-      if (length > 0 && (line[0] == '#' || line[0] == '!')) {
-        length = 0;
+    /** Drops indentation and comments, and joins the lines that continue a property. */
+    private byte[] property(byte[] first) throws IOException {
+      int from = indentation(first);
+      if (from < first.length && (first[from] == '#' || first[from] == '!')) {
+        return new byte[0];
       }
-      int start = 0;
-      while (endsWithEscape(start)) {
-        start = --length;
-        if (!append()) {
-          return;
+      ByteArrayOutputStream joined = new ByteArrayOutputStream(first.length);
+      for (byte[] part = first; part != null; ) {
+        boolean continues = endsWithEscape(part);
+        from = indentation(part);
+        joined.write(part, from, part.length - from - (continues ? 1 : 0));
+        if (joined.size() > limits.maxLineBytes(style)) {
+          throw text.tooLong(number);
         }
+        part = continues ? text.next() : null;
       }
+      return joined.toByteArray();
     }
 
-    private boolean endsWithEscape(int start) {
-      int at = length;
-      while (at > start && line[at - 1] == '\\') {
-        at--;
-      }
-      return (length - at) % 2 == 1;
-    }
-
-    /** Appends the file's next line. A properties file may indent it, and end it with a bare CR. */
-    private boolean append() throws IOException {
-      boolean properties = style == LoadEntry.Style.PROPERTIES;
-      int next = in.read();
-      if (next < 0) {
-        return false;
-      }
-      linesRead++;
-      while (properties && (next == ' ' || next == '\t' || next == '\f')) {
-        next = in.read();
-      }
-      while (next >= 0 && next != '\n' && !(properties && next == '\r')) {
-        if (length > limits.maxLineBytes(style)) {
-          throw mistake("the line exceeds the maximum key and value size");
-        }
-        if (length == line.length) {
-          line = Arrays.copyOf(line, 2 * length);
-        }
-        line[length++] = (byte) next;
-        next = in.read();
-      }
-      if (next == '\r') {
-        skipLineFeed();
-      } else if (length > 0 && line[length - 1] == '\r') {
-        length--;
-      }
-      return true;
-    }
-
-    private void skipLineFeed() throws IOException {
-      in.mark(1);
-      if (in.read() != '\n') {
-        in.reset();
-      }
-    }
-
-    private boolean isBlank() {
+    private static int indentation(byte[] part) {
       int at = 0;
-      while (at < length && (line[at] == ' ' || line[at] == '\t')) {
+      while (at < part.length && (part[at] == ' ' || part[at] == '\t' || part[at] == '\f')) {
         at++;
       }
-      return at == length;
+      return at;
+    }
+
+    private static boolean endsWithEscape(byte[] part) {
+      int at = part.length;
+      while (at > 0 && part[at - 1] == '\\') {
+        at--;
+      }
+      return (part.length - at) % 2 == 1;
     }
 
     @Override
     public void close() throws IOException {
-      in.close();
+      file.close();
     }
   }
 }

@@ -4,17 +4,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats that a line to load may resemble. The line is loaded as an entry nevertheless, and the
- * user gets a warning. Each pattern checks the beginning of a key or value. An escape there avoids
- * the warning.
+ * Reasons to doubt that a line to load means what it says. The line is loaded nevertheless, and the
+ * user gets a warning. Three rules find data that would be changed or lost, whatever its format:
+ *
+ * <ul>
+ *   <li>{@link #TAB_IN_VALUE}: no export has a raw tab in a value, so it separates columns.
+ *   <li>{@link #BACKSLASH}: outside an export, a backslash that would be dropped may be data.
+ *   <li>{@link #REPEATED_KEY}: no export repeats a key, so one of the values would be lost.
+ * </ul>
+ *
+ * <p>The others recognize a format by the beginning of a key or value. An escape there avoids them.
  */
 enum OtherFormat {
   /** Recognized by its bytes, not by a pattern. */
   CODE_PAGE(
       "text in a legacy code page, not UTF-8",
-      "such values are stored as bytes; 'iconv -f WINDOWS-1252 -t UTF-8' converts them to text",
-      "(?!)"),
-  JOINED_FILE("the start of another file", "its byte-order mark becomes part of the key", "\ufeff"),
+      "such values are stored as bytes; 'iconv -f WINDOWS-1252 -t UTF-8' converts them to text"),
   COMMENT("a comment", "comments are not skipped: remove them first", "#|//|;"),
   JSON("JSON", "an entry is a key, a space and a value", "[\\[{}\\]][^\\t]*( |$)"),
   ASSIGNMENT(
@@ -31,10 +36,6 @@ enum OtherFormat {
       "columns or indented text",
       "the first space ends the key, and everything after it is the value",
       "[ \\t]|[^ \\t]+[ \\t]{2,}[^ \\t]"),
-  WINDOWS_PATH(
-      "a Windows path",
-      "a backslash starts an escape: write \\\\, or load with --raw",
-      "[^ \\t]+[ \\t]([A-Za-z]:\\\\[^\\\\]|\\\\\\\\[\\w.-]+\\\\[^\\\\])"),
   NO_BREAK_SPACE(
       "a key with non-ASCII whitespace",
       "only a space or tab ends the key",
@@ -50,14 +51,18 @@ enum OtherFormat {
       "\\s*+(;|//|[\\[{\"']|(?!(\\\\.|[^\\s=:\\\\])++\\s*[=:]))"),
   QUOTED_PROPERTY(
       "a quoted value", "the quotes become part of it", "[^=:]*[=:]\\s*([\"']).*\\1\\s*$"),
-  PROPERTY_BACKSLASH(
-      "a Windows path or a pattern",
-      "a backslash starts an escape: write \\\\",
-      "[^=:]*[=:]\\s*[A-Za-z]\\\\?:\\\\[^\\\\]|(\\\\[^\\w.]|\\\\[tnrfu]|[^\\\\])*+\\\\."),
+  SECTION(
+      "a section of nested YAML", "nesting is ignored: give each key its full name", "[^=:]*:\\s*$"),
   PROPERTY_SUFFIX(
       "a value with a trailing comment or whitespace",
       "it becomes part of the value",
-      "[^=:]*[=:]\\s*+\\S(.*\\s#\\s|(.*[^\\\\])?\\s$)");
+      "[^=:]*[=:]\\s*+\\S(.*\\s#\\s|(.*[^\\\\])?\\s$)"),
+  TAB_IN_VALUE(
+      "more than two columns, or a key with a space",
+      "the first space or tab ends the key: write \\s for a space in a key, \\t for a tab in a value"),
+  BACKSLASH(
+      "text with a literal backslash", "it starts an escape: write \\\\, or load lines with --raw"),
+  REPEATED_KEY("a key that an earlier line has too", "the later value replaces the earlier");
 
   /** The number of characters that are checked. */
   private static final int CHECKED_LENGTH = 1_000;
@@ -65,6 +70,11 @@ enum OtherFormat {
   private final String title;
   private final String help;
   private final Pattern pattern;
+
+  /** A reason that no pattern describes. */
+  OtherFormat(String title, String help) {
+    this(title, help, "(?!)");
+  }
 
   OtherFormat(String title, String help, String beginning) {
     this.title = title;
@@ -84,16 +94,14 @@ enum OtherFormat {
 
   private boolean concerns(LoadEntry.Style style) {
     return switch (this) {
-      case JOINED_FILE -> true;
-      case WINDOWS_PATH -> style == LoadEntry.Style.ESCAPED;
-      case NO_PROPERTY, QUOTED_PROPERTY, PROPERTY_BACKSLASH, PROPERTY_SUFFIX ->
+      case NO_PROPERTY, QUOTED_PROPERTY, SECTION, PROPERTY_SUFFIX ->
           style == LoadEntry.Style.PROPERTIES;
       default -> style != LoadEntry.Style.PROPERTIES;
     };
   }
 
   /** Returns the format that a line resembles, or null. The line has no line end. */
-  static @Nullable OtherFormat of(String line, LoadEntry.Style style) {
+  static @Nullable OtherFormat of(String line, LoadEntry.Style style, boolean isExport) {
     // The dots keep patterns from matching the end of the shortened line.
     String beginning =
         line.length() > CHECKED_LENGTH ? line.substring(0, CHECKED_LENGTH) + "..." : line;
@@ -102,6 +110,41 @@ enum OtherFormat {
         return format;
       }
     }
-    return null;
+    if (style == LoadEntry.Style.PROPERTIES) {
+      return dropsBackslash(line, 0, style) ? BACKSLASH : null;
+    }
+    int value = line.split("[ \t]", 2)[0].length() + 1;
+    if (line.indexOf('\t', value) >= 0) {
+      return TAB_IN_VALUE;
+    }
+    boolean hasEscapes = style == LoadEntry.Style.ESCAPED && !isExport;
+    return hasEscapes && dropsBackslash(line, value, style) ? BACKSLASH : null;
+  }
+
+  /**
+   * Whether an escape may as well be part of a path, a name or a pattern, or belong to the value's
+   * own syntax, as in a JSON string.
+   *
+   * @param value where the value starts
+   */
+  private static boolean dropsBackslash(String line, int value, LoadEntry.Style style) {
+    boolean isInString = false;
+    for (int at = 0; at + 1 < line.length(); at++) {
+      isInString ^= line.charAt(at) == '"';
+      if (line.charAt(at) != '\\') {
+        continue;
+      }
+      char kind = line.charAt(++at);
+      // A space needs its escape only in a key, and at the ends of a value.
+      boolean isNeeded = kind == 's' && (at <= value + 1 || at == line.length() - 1);
+      boolean isDeliberate =
+          style == LoadEntry.Style.PROPERTIES
+              ? kind == 'u' || !(Character.isLetterOrDigit(kind) || kind == '.')
+              : isNeeded || "tnrs".indexOf(kind) < 0;
+      if (!isDeliberate || (isInString && (kind == '\\' || kind == '"'))) {
+        return true;
+      }
+    }
+    return false;
   }
 }

@@ -164,10 +164,13 @@ public final class RevertCommand implements Subcommand {
       try (LoadFile file =
               LoadFile.open(name, shared.terminal().in(), LoadEntry.Style.ESCAPED, FILE_LIMITS);
           LoadFile.Lines lines = file.lines()) {
-        long entries = file.check().entries();
+        LoadFile.Facts facts = file.check();
+        if (!facts.doubts().isEmpty()) {
+          results.note(facts.doubts());
+        }
         ExportedState target = new ExportedState(lines, file.name(), keys);
         CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
-        compare(now, target, entries);
+        compare(now, target, facts.entries());
         plan.forEach(
             change -> {
               if (change.action() == Action.DELETE && !force) {

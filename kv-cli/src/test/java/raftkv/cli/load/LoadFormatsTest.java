@@ -1,5 +1,9 @@
 package raftkv.cli.load;
 
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.Charset;
@@ -161,8 +165,8 @@ class LoadFormatsTest {
         "name    John|columns",
         "'name John '|text with trailing whitespace",
         "full\u00a0name John|a key with non-ASCII whitespace",
-        "path C:\\temp|a Windows path",
-        "path \\\\server\\share|a Windows path",
+        "path C:\\temp|text with a literal backslash",
+        "path \\\\server\\share|text with a literal backslash",
       })
   void lineInAnotherFormatIsLoadedWithAWarning(String line, String format) {
     isLoadedWithAWarning(line, format);
@@ -180,7 +184,7 @@ class LoadFormatsTest {
     assertThat(call.out()).isEqualTo("3 of 3 entries stored\n");
     assertThat(call.err().lines().findFirst().orElseThrow())
         .startsWith("kv-cli: line 2 looks like " + format)
-        .endsWith("loaded unchanged");
+        .endsWith("loaded anyway");
     assertThat(call.err().lines()).hasSize(2);
     assertThat(fixture.cluster().store().applied()).hasSize(3);
   }
@@ -191,6 +195,18 @@ class LoadFormatsTest {
     Call call = load("name \"John\nSmith the elder\"\n", StandardCharsets.UTF_8);
 
     assertThat(call.err()).startsWith("kv-cli: line 1 looks like quoted text");
+  }
+
+  @Test
+  void onlySoManyKeysAreRememberedToFindRepetitions() throws IOException {
+    int max = FormatWarnings.MAX_REMEMBERED_KEYS;
+    String keys = IntStream.rangeClosed(1, max + 1).mapToObj(i -> i + " v\n").collect(Collectors.joining());
+    byte[] bytes = (keys + (max + 1) + " w\n" + max + " w\n").getBytes(StandardCharsets.UTF_8);
+
+    try (LoadFile file =
+        LoadFile.open("-", new ByteArrayInputStream(bytes), LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
+      assertThat(file.check().doubts()).startsWith("line " + (max + 3) + " looks like a key that");
+    }
   }
 
   @Test
@@ -256,7 +272,8 @@ class LoadFormatsTest {
 
     assertThat(call.code()).isZero();
     assertThat(call.err())
-        .contains("line 1 looks like lines that end in a bare CR", "byte-order mark");
+        .contains("line 1 looks like lines that end in a bare CR");
+    assertThat(stored("c")).isEqualTo("3");
   }
 
   @ParameterizedTest

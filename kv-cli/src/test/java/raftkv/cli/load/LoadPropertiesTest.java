@@ -112,16 +112,16 @@ class LoadPropertiesTest {
         ";a=b|NO_PROPERTY",
         "name,John|NO_PROPERTY",
         "a=\"b c\"|QUOTED_PROPERTY",
-        "a=C:\\temp|PROPERTY_BACKSLASH",
-        "a=^\\d+|PROPERTY_BACKSLASH",
+        "a=C:\\temp|BACKSLASH",
+        "a=^\\d+|BACKSLASH",
         "a=b # why|PROPERTY_SUFFIX",
         "'a=b '|PROPERTY_SUFFIX",
         "'a = '|",
-        "a\\ b\\:c = #fff\\n\\\\d|",
+        "a\\ b\\:c = #fff\\u00e9\\\\d|",
         "url=http\\://host/#top|"
       })
   void lineThatMayBeMisreadCausesAWarning(String line, OtherFormat expected) {
-    assertThat(OtherFormat.of(line, Style.PROPERTIES)).isEqualTo(expected);
+    assertThat(OtherFormat.of(line, Style.PROPERTIES, false)).isEqualTo(expected);
   }
 
   @Test

@@ -1,0 +1,74 @@
+package raftkv.cli;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import raftkv.cli.common.UsageError;
+
+/**
+ * Finds unquoted arguments that a system shell would not take as data, in the lines of the shell
+ * and of transactions. Here they are data, so the line may not do what was meant.
+ *
+ * <pre>
+ *   the line                                 result
+ *   is continued by a backslash              refused: its next line would run as a command
+ *   has a separator, and then a command      refused: that command would become arguments
+ *   has any other such argument              refused if it deletes, else a warning
+ * </pre>
+ */
+final class ForeignSyntax {
+  /**
+   * An operator at either end of an argument, an expansion or comment at its start, an escaped
+   * space at its end, or a space that does not split it.
+   */
+  private static final Pattern SYNTAX =
+      Pattern.compile("^(?:[;&|`]|\\d?[<>]|\\$[({A-Za-z_]|//$)|[;&|\\\\]$|[\\h\\u200b]");
+
+  private static final Pattern AFTER_SEPARATOR = Pattern.compile("[;&|]([a-z-]+)$");
+
+  private ForeignSyntax() {}
+
+  /**
+   * Checks the words of a line.
+   *
+   * @throws UsageError if the line must not run
+   */
+  static void check(List<Word> words, boolean deletes, Consumer<String> warnings) {
+    String doubt = null;
+    for (int i = 0; i < words.size(); i++) {
+      Word word = words.get(i);
+      Word next = i + 1 < words.size() ? words.get(i + 1) : null;
+      if (next == null && word.is("\\")) {
+        throw new UsageError(
+            "a backslash does not continue a line: join the lines, or write '\\' for a backslash");
+      }
+      if (!word.hasQuotes() && next != null && startsCommand(word, next)) {
+        throw new UsageError(
+            "'" + word.text() + "' does not separate commands: write one per line, or quote it");
+      }
+      if (doubt == null && !word.hasQuotes() && looksLikeSyntax(word.text())) {
+        doubt = word.text();
+      }
+    }
+    if (doubt == null) {
+      return;
+    }
+    String advice = "'" + doubt + "' is one literal argument here, not syntax: quote it if you mean that";
+    if (deletes) {
+      throw new UsageError(advice);
+    }
+    warnings.accept(advice);
+  }
+
+  private static boolean startsCommand(Word word, Word next) {
+    return word.text().matches(".*[;&|]") && Commands.names().stream().anyMatch(next::is);
+  }
+
+  /** Inside an argument, a separator is data unless the name of a command follows it. */
+  private static boolean looksLikeSyntax(String argument) {
+    Matcher separator = AFTER_SEPARATOR.matcher(argument);
+    return SYNTAX.matcher(argument).find()
+        || (separator.find() && Commands.names().contains(separator.group(1)));
+  }
+}
