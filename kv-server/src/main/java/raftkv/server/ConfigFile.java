@@ -21,12 +21,13 @@ import raftkv.storage.io.IoCause;
  *
  * @param path the file; empty if there is none
  * @param settings by the option's name without dashes
+ * @param emptyLines the lines on which options have no value, as from a template's unset variable
  */
-record ConfigFile(String path, Map<String, Setting> settings) {
+record ConfigFile(String path, Map<String, Setting> settings, Map<String, Integer> emptyLines) {
   /** The option that names the file. */
   static final String OPTION = "config";
 
-  static final ConfigFile NONE = new ConfigFile("", Map.of());
+  static final ConfigFile NONE = new ConfigFile("", Map.of(), Map.of());
 
   /** One line of the file, counted from 1. */
   record Setting(String value, int line) {}
@@ -39,6 +40,7 @@ record ConfigFile(String path, Map<String, Setting> settings) {
    */
   static ConfigFile read(String path, CommandLine line) {
     Map<String, Setting> settings = new TreeMap<>();
+    Map<String, Integer> emptyLines = new TreeMap<>();
     int number = 0;
     for (String raw : text(path).lines().toList()) {
       number++;
@@ -55,11 +57,13 @@ record ConfigFile(String path, Map<String, Setting> settings) {
       check(name, line, place);
       boolean isPath = line.getCommandSpec().findOption(name).type() == Path.class;
       String value = value(text.substring(equals + 1).strip(), isPath, place);
-      if (!value.isEmpty() && settings.put(name, new Setting(value, number)) != null) {
+      if (value.isEmpty()) {
+        emptyLines.put(name, number);
+      } else if (settings.put(name, new Setting(value, number)) != null) {
         throw new UsageError(place + name + " is set twice");
       }
     }
-    return new ConfigFile(path, settings);
+    return new ConfigFile(path, settings, emptyLines);
   }
 
   private static String text(String path) {

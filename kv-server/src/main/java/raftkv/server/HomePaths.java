@@ -13,6 +13,11 @@ import picocli.CommandLine;
 record HomePaths(String home) implements CommandLine.ITypeConverter<Path> {
   @Override
   public Path convert(String text) {
+    if (text.isEmpty()) {
+      // Usually a shell's unset variable. Java would take it for the current directory.
+      throw new CommandLine.TypeConversionException(
+          "the path is empty: write . for the current directory");
+    }
     Path literal = Path.of(text);
     if (!text.startsWith("~") || Files.exists(literal)) {
       return literal;

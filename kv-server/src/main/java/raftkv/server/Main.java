@@ -63,7 +63,7 @@ public final class Main {
     if (request instanceof OptionParser.Show show) {
       System.out.println(show.text());
     } else {
-      serve(((OptionParser.Serve) request).config());
+      serve((OptionParser.Serve) request);
     }
   }
 
@@ -78,12 +78,14 @@ public final class Main {
         new Surroundings(ObjectStore::openS3, file -> OptionParser.node(file, System.getenv())));
   }
 
-  private static void serve(ServerConfig config) {
+  private static void serve(OptionParser.Serve request) {
+    ServerConfig config = request.config();
     Systemd systemd = new Systemd(System.getenv());
     // The launcher sets this property.
     boolean toJournal = Boolean.getBoolean("raftkv.journal");
     LogSetup logs = new LogSetup(config.logLevel(), config.logTarget(), toJournal);
     logs.toConsole();
+    request.warnings().forEach(LogManager.getLogger("raftkv.server")::warn);
     Thread.setDefaultUncaughtExceptionHandler(Main::threadFailed);
     ProcessEnd.whenAsked("kv-" + config.self() + "-stop", Main::stop);
     Server.Dependencies dependencies =

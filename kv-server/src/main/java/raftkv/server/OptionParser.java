@@ -1,5 +1,6 @@
 package raftkv.server;
 
+import java.util.stream.Collectors;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -23,8 +24,8 @@ public final class OptionParser {
   /** What the user asks for. */
   public sealed interface Request {}
 
-  /** Runs a server. */
-  public record Serve(ServerConfig config) implements Request {}
+  /** Runs a server, which logs the warnings about its options. */
+  public record Serve(ServerConfig config, List<String> warnings) implements Request {}
 
   /** Shows a text and exits. */
   public record Show(String text) implements Request {}
@@ -55,7 +56,9 @@ public final class OptionParser {
       return new Show("kv-server " + version);
     }
     ServerConfig config = OptionValues.config(options);
-    return shows ? new Show(sources.table(parsed)) : new Serve(config);
+    List<String> warnings = sources.emptyValues(parsed, config.dataDirectory());
+    String notes = warnings.stream().map("\nwarning: "::concat).collect(Collectors.joining());
+    return shows ? new Show(sources.table(parsed) + notes) : new Serve(config, warnings);
   }
 
   /** Reads the options that a restore needs, without checking the others. */
@@ -67,7 +70,11 @@ public final class OptionParser {
     try {
       parse(line, words, new OptionSources(environment, ConfigFile.NONE));
       if (options.config != null) {
-        parse(line, words, new OptionSources(environment, ConfigFile.read(options.config, line)));
+        OptionSources sources = new OptionSources(environment, ConfigFile.read(options.config, line));
+        CommandLine.ParseResult parsed = parse(line, words, sources);
+        if (options.id != null) {
+          sources.emptyValues(parsed, OptionValues.directory(options, options.id));
+        }
       }
       if (options.id == null) {
         return null;

@@ -1,5 +1,8 @@
 package raftkv.server;
 
+import java.util.ArrayList;
+import java.nio.file.Path;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -14,6 +17,8 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class OptionSources implements CommandLine.IDefaultValueProvider {
   static final String PREFIX = "KV_";
+
+  private static final String DEFAULT = "default";
 
   private final Map<String, String> environment;
   private final ConfigFile file;
@@ -54,6 +59,29 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
     return setting == null ? "" : file.path() + " line " + setting.line() + ": ";
   }
 
+  /**
+   * Returns a warning for each option that has its default because its line in the file is empty.
+   *
+   * @param dataDirectory the directory that the node would use
+   * @throws UsageError if that makes the node start a new store
+   */
+  List<String> emptyValues(CommandLine.ParseResult parsed, Path dataDirectory) {
+    List<String> warnings = new ArrayList<>();
+    for (OptionSpec option : parsed.commandSpec().options()) {
+      Integer line = file.emptyLines().get(name(option));
+      if (line == null || !origin(option, parsed).equals(DEFAULT)) {
+        continue;
+      }
+      String empty = file.path() + " line " + line + ": " + name(option) + " has no value";
+      String advice = ": set it, or remove the line";
+      if (name(option).equals("data-dir") && !Files.isDirectory(dataDirectory)) {
+        throw new UsageError(empty + ", so a new store would start in " + dataDirectory + advice);
+      }
+      warnings.add(empty + ", so its default applies" + advice);
+    }
+    return warnings;
+  }
+
   /** What each option is, and where that comes from: a line for each. */
   String table(CommandLine.ParseResult parsed) {
     StringBuilder table = new StringBuilder();
@@ -86,7 +114,7 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
       return variable(option);
     }
     ConfigFile.Setting setting = file.settings().get(name(option));
-    return setting == null ? "default" : file.path() + " line " + setting.line();
+    return setting == null ? DEFAULT : file.path() + " line " + setting.line();
   }
 
   static boolean isForHelp(OptionSpec option) {

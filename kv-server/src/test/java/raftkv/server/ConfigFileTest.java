@@ -66,6 +66,33 @@ class ConfigFileTest {
     assertThat(OptionParser.node(null, Map.of())).isNull();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"", " ", "\"\"", " # on the SSD"})
+  void emptyDataDirectoryDoesNotStartANewStore(String value) throws IOException {
+    String path = file("id = 251\nport = 9001\ndata-dir =" + value, StandardCharsets.UTF_8);
+
+    assertThatThrownBy(() -> parse(Map.of(), "--config", path))
+        .hasMessageContainingAll("line 3: data-dir has no value", "remove the line");
+    assertThatThrownBy(() -> OptionParser.node(path, Map.of())).hasMessageContaining("line 3");
+    assertThatThrownBy(() -> parse(Map.of(), "--config", path, "--data-dir", ""))
+        .hasMessageContaining("the path is empty");
+    assertThat(parse(Map.of("KV_DATA_DIR", "d"), "--config", path).dataDirectory()).hasToString("d");
+  }
+
+  @Test
+  void otherEmptyValuesCauseAWarningButEmptyVariablesDoNot() throws IOException {
+    String path = file("id = 1\nport = 9001\npeers =\ncluster-secret-file =\n", StandardCharsets.UTF_8);
+    String[] words = {"--config", path};
+
+    OptionParser.Serve serve =
+        (OptionParser.Serve) OptionParser.parse(words, Map.of("KV_DATA_DIR", "", "KV_JOIN", ""), "test");
+
+    assertThat(serve.warnings())
+        .satisfiesExactlyInAnyOrder(
+            warning -> assertThat(warning).contains("line 3: peers has no value"),
+            warning -> assertThat(warning).contains("line 4: cluster-secret-file has no value"));
+  }
+
   @Test
   void fileOfWindowsIsTaken() throws IOException {
     String path = file("\ufeffid = 1\r\nport = 9001\r\n", StandardCharsets.UTF_8);
@@ -138,8 +165,7 @@ class ConfigFileTest {
         "\"d #1\" # the \"SSD\", d #1",
         "d#1,                    d#1",
         "'$d;',                  $d;",
-        "~/d1,                   /home/kv/d1",
-        "`# the default`,        data/node1"
+        "~/d1,                   /home/kv/d1"
       })
   void pathIsReadAsIntended(String written, Path intended) throws IOException {
     assertThat(parseLines("data-dir = " + written).dataDirectory()).isEqualTo(intended);

@@ -145,6 +145,9 @@ final class DocumentedErrors {
     if (code == UNIMPLEMENTED && NOT_OFFERED.contains(method)) {
       return null;
     }
+    if (code == UNAVAILABLE && text.startsWith("this node cannot serve: ")) {
+      return null;
+    }
     if (code == UNIMPLEMENTED && text.startsWith("RangeStream sorts only by key")) {
       return null;
     }

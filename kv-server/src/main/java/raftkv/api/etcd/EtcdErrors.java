@@ -101,7 +101,7 @@ enum EtcdErrors {
   // Kept whole: one table, in which a missing reason fails to compile.
   static StatusRuntimeException of(Refusal refusal) {
     return switch (refusal.reason()) {
-      case NOT_READY -> ofUnreadyNode(refusal).status(refusal);
+      case NOT_READY -> ofUnreadyNode(refusal);
       case NOT_LEADER, NO_LEADER, NO_TARGET, TRANSFER_FAILED, TOO_STALE ->
           NO_LEADER.status(refusal);
       case OVERLOADED, LEASE_FULL -> TOO_MANY_REQUESTS.status(refusal);
@@ -170,11 +170,13 @@ enum EtcdErrors {
    * then give up its watches and sessions instead of resuming them at another node (safety rule
    * 13.17).
    */
-  private static EtcdErrors ofUnreadyNode(Refusal refusal) {
+  private static StatusRuntimeException ofUnreadyNode(Refusal refusal) {
     return switch (Condition.parse(refusal.details().getOrDefault("waits_for", "")).kind()) {
-      case RECOVERING, FORMING, NEW_DATA -> STARTING;
-      case JOINING, REMOVED, SUSPENDED, STOPPING -> STOPPED;
-      default -> NO_LEADER;
+      case RECOVERING, FORMING, NEW_DATA -> STARTING.status(refusal);
+      case JOINING, REMOVED, SUSPENDED, STOPPING -> STOPPED.status(refusal);
+      // The cause is in the call, not in the node's condition.
+      case UNKNOWN -> inOurWords(Code.UNAVAILABLE, refusal);
+      default -> NO_LEADER.status(refusal);
     };
   }
 

@@ -71,9 +71,9 @@ final class RequestParser {
     return requests.isEmpty() && !streaming ? List.of(new byte[0]) : requests;
   }
 
-  /** Returns whether anything else follows. */
+  /** Also skips byte-order marks, as RFC 8259 allows. Returns whether anything else follows. */
   private static boolean skipWhitespace(CharBuffer text) {
-    while (text.hasRemaining() && " \t\r\n".indexOf(text.charAt(0)) >= 0) {
+    while (text.hasRemaining() && " \t\r\n\ufeff".indexOf(text.charAt(0)) >= 0) {
       text.get();
     }
     return text.hasRemaining();

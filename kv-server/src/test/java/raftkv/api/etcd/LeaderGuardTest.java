@@ -91,6 +91,12 @@ class LeaderGuardTest {
   }
 
   @Test
+  void aFailureOfOneCallIsNotReportedAsNoLeader() {
+    assertThat(EtcdErrors.of(Refusal.notReady("the client has stopped reading the backup")))
+        .hasMessageContainingAll("UNAVAILABLE", "the client has stopped reading the backup");
+  }
+
+  @Test
   void graceGrowsWithTheElectionTimeout() {
     guard =
         new LeaderGuard(time.new Loop(), 5_000_000_000L, () -> hasLeader, EtcdErrors::leaderless);

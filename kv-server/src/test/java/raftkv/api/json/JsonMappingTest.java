@@ -1,5 +1,6 @@
 package raftkv.api.json;
 
+import raftkv.proto.kv.v1.GetRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -129,6 +130,15 @@ class JsonMappingTest {
         assertThat(strictly(print(response))).isEqualTo(strictly(expected));
       }
     }
+  }
+
+  @Test
+  void skipsAByteOrderMark() throws Exception {
+    RequestParser parser = new RequestParser(GetRequest.getDescriptor(), false, true);
+
+    byte[] wire = parse(parser, "\ufeff{\"key\": \"\ufeffk\"}").get(0);
+
+    assertThat(GetRequest.parseFrom(wire).getKey()).isEqualTo("\ufeffk");
   }
 
   @Test
