@@ -71,6 +71,16 @@ def call[Q, A](method: "grpc.UnaryUnaryMultiCallable[Q, A]", request: Q, retries
     return call(method, request, retries + 1)
 
 
+def key_of(entry: pb.Entry) -> str:
+    """A key that is not UTF-8 comes in a field of its own."""
+    return entry.key or f"0x{entry.bytes_key.hex()}"
+
+
+def value_of(entry: pb.Entry) -> str:
+    """A value comes as it was stored: as text, or as bytes."""
+    return entry.value or entry.bytes_value.decode(errors="replace")
+
+
 def count(key: str, times: int) -> None:
     """Increments a counter exactly `times` times, even if responses are lost."""
     start = call(kv.Get, pb.GetRequest(key=key)).header.applied_index
@@ -79,7 +89,7 @@ def count(key: str, times: int) -> None:
         current = call(kv.Get, pb.GetRequest(key=key))
         if current.found:
             write.expected_mod_index = current.entry.mod_index
-            write.value = str(int(current.entry.value) + 1)
+            write.value = str(int(value_of(current.entry)) + 1)
         else:
             write.expected_absent, write.value = True, "1"
         write.seq_num += 1  # A new write gets a new number; a retry keeps it.
@@ -89,14 +99,14 @@ def count(key: str, times: int) -> None:
 
 
 def load(prefix: str) -> tuple[dict[str, str], pb.WatchRequest]:
-    """Lists text keys at one index. Returns them, and the watch that continues from there."""
+    """Lists the keys at one index. Returns them, and the watch that continues from there."""
     start = kv.Count(pb.CountRequest(prefix=prefix), timeout=3, metadata=(login(),))
     watch = pb.WatchRequest(prefix=prefix, cluster_id=start.header.cluster_id)
     listing = pb.ListRequest(prefix=prefix, at_index=start.index, page_size=1000)
     copy, watch.from_index = dict[str, str](), start.index + 1
     while True:
         page = kv.List(listing, timeout=3, metadata=(login(),))
-        copy.update((entry.key, entry.value) for entry in page.entries)
+        copy.update((key_of(entry), value_of(entry)) for entry in page.entries)
         listing.page_token = page.next_page_token
         if not page.next_page_token:
             return copy, watch
@@ -115,9 +125,9 @@ def mirror(prefix: str) -> None:
                     continue
                 for event in batch:
                     if event.deleted:
-                        copy.pop(event.entry.key, None)
+                        copy.pop(key_of(event.entry), None)
                     else:
-                        copy[event.entry.key] = event.entry.value
+                        copy[key_of(event.entry)] = value_of(event.entry)
                 watch.from_index, batch = message.index + 1, []
                 print(json.dumps({"node": message.header.node_id, "copy": copy}), flush=True)
         except grpc.RpcError as error:

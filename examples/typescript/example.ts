@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import * as grpc from "@grpc/grpc-js";
 import { loadSync, type MethodDefinition } from "@grpc/proto-loader";
 import type { ProtoGrpcType as AuthApi } from "./generated/auth.js";
+import type { Entry__Output as Entry } from "./generated/kv/v1/Entry.js";
 import type { WatchResponse__Output as WatchResponse } from "./generated/kv/v1/WatchResponse.js";
 import type { ProtoGrpcType as KvApi } from "./generated/kv.js";
 
@@ -84,6 +85,12 @@ async function call<Q, A>(method: Method<Q, A>, request: NoInfer<Q>): Promise<A>
   }
 }
 
+/** A key that is not UTF-8 comes in a field of its own. */
+const keyOf = (entry: Entry) => entry.key || `0x${entry.bytes_key.toString("hex")}`;
+
+/** A value comes as it was stored: as text, or as bytes. */
+const textOf = (entry: Entry) => entry.value ?? entry.bytes_value?.toString() ?? "";
+
 /** Increments a counter exactly `times` times, even if responses are lost. */
 async function count(key: string, times: number): Promise<void> {
   const session_start = (await call(Get, { key })).header?.applied_index;
@@ -92,7 +99,7 @@ async function count(key: string, times: number): Promise<void> {
   for (let done = 0, seq_num = 1; done < times; seq_num++) {
     const { entry } = await call(Get, { key });
     const condition = entry ? { expected_mod_index: entry.mod_index } : { expected_absent: true };
-    const value = entry ? String(BigInt(entry.value || Number.NaN) + 1n) : "1";
+    const value = entry ? String(BigInt(textOf(entry) || Number.NaN) + 1n) : "1";
     const write = { key, value, ...condition, client_id, seq_num, session_start };
     if (!(await call(CompareAndSet, write)).succeeded) continue;
     console.log(value);
@@ -100,15 +107,15 @@ async function count(key: string, times: number): Promise<void> {
   }
 }
 
-/** Lists text keys at one index. Returns them, and the watch that continues from there. */
+/** Lists the keys at one index. Returns them, and the watch that continues from there. */
 async function load(prefix: string) {
   const { index, header } = await send(Count, { prefix }, await login());
   const watch = { prefix, from_index: `${BigInt(index) + 1n}`, cluster_id: header?.cluster_id };
   const listing = { prefix, at_index: index, page_size: 1000, page_token: "" };
-  const copy = new Map<string, string | undefined>();
+  const copy = new Map<string, string>();
   do {
     const page = await send(List, listing, await login());
-    for (const entry of page.entries) copy.set(entry.key, entry.value);
+    for (const entry of page.entries) copy.set(keyOf(entry), textOf(entry));
     listing.page_token = page.next_page_token;
   } while (listing.page_token);
   return { copy, watch };
@@ -127,8 +134,8 @@ async function mirror(prefix: string): Promise<never> {
         for (const event of events) batch.push(event);
         if (more) continue;
         for (const { entry, deleted } of batch.splice(0)) {
-          if (entry && deleted) copy.delete(entry.key);
-          else if (entry) copy.set(entry.key, entry.value);
+          if (entry && deleted) copy.delete(keyOf(entry));
+          else if (entry) copy.set(keyOf(entry), textOf(entry));
         }
         watch.from_index = `${BigInt(index) + 1n}`;
         console.log(JSON.stringify({ node: header?.node_id, copy: Object.fromEntries(copy) }));

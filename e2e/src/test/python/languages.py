@@ -203,7 +203,8 @@ class Cluster:
         entries, request = {}, kv_pb2.ListRequest(prefix=prefix, page_size=1000)
         while True:
             page = await self.call("List", request)
-            entries.update((entry.key, entry.value) for entry in page.entries)
+            for entry in page.entries:
+                entries[entry.key] = entry.value or entry.bytes_value.decode()
             request.page_token = page.next_page_token
             if not page.next_page_token:
                 return entries
@@ -399,6 +400,7 @@ async def check_mirror(cluster, language):
         keys = (f"{prefix}many/{number:01000}" for number in range(first, first + 100))
         puts = [{"put": {"key": key, "value": "v"}} for key in keys]
         await cluster.call("Txn", kv_pb2.TxnRequest(then=puts))
+    await cluster.call("Put", kv_pb2.PutRequest(key=f"{prefix}listed", bytes_value=b"bytes"))
     await mirror.start()
     await mirror.expect_equal("after a list of several pages")
 
@@ -407,7 +409,7 @@ async def check_mirror(cluster, language):
 
     isolated = mirror.node
     cluster.isolate(isolated)
-    await cluster.put(f"{prefix}isolated", "1")
+    await cluster.call("Put", kv_pb2.PutRequest(key=f"{prefix}isolated", bytes_value=b"bytes"))
     await mirror.expect_equal("after its node has lost its quorum")
     cluster.isolate(isolated, False)
     await cluster.leader()
