@@ -1,6 +1,5 @@
 package raftkv.cli;
 
-import raftkv.cli.common.ForgottenResult;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,6 +14,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
+import raftkv.cli.common.ForgottenResult;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
@@ -25,7 +25,6 @@ import raftkv.client.Condition;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.KvValue;
-import raftkv.client.session.Outcome;
 
 /** Stores a value if a condition holds. */
 @Command(name = "cas", description = "Compare and set: store a value only if a condition holds.")

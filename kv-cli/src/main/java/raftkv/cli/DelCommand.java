@@ -1,6 +1,5 @@
 package raftkv.cli;
 
-import raftkv.cli.common.ForgottenResult;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -15,6 +14,7 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.AtExit;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
+import raftkv.cli.common.ForgottenResult;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.ResultPrinter;
@@ -28,7 +28,6 @@ import raftkv.client.KeyRange;
 import raftkv.client.KvException;
 import raftkv.client.ReadMode;
 import raftkv.client.WriteOptions;
-import raftkv.client.session.Outcome;
 
 /** Removes keys. */
 @Command(

@@ -54,7 +54,8 @@ final class ForeignSyntax {
     if (doubt == null) {
       return;
     }
-    String advice = "'" + doubt + "' is one literal argument here, not syntax: quote it if you mean that";
+    String advice =
+        "'" + doubt + "' is one literal argument here, not syntax: quote it if you mean that";
     if (deletes) {
       throw new UsageError(advice);
     }

@@ -21,7 +21,11 @@ record LimitsReport(AdjustableLimits limits, Usage usage) {
                 bound(usage.getMaxIndexBytes()),
                 "smallest KV_HEAP");
     if (usage.getMaxLeases() > 0) {
-      table.row("leases", Long.toString(usage.getLeases()), Long.toString(usage.getMaxLeases()), "smallest KV_HEAP");
+      table.row(
+          "leases",
+          Long.toString(usage.getLeases()),
+          Long.toString(usage.getMaxLeases()),
+          "smallest KV_HEAP");
     }
     if (!limits.hasHistoryAgeMs()) {
       return table + "\nthe other limits are fixed until the upgrade is finished: kv-cli upgrade";

@@ -1,7 +1,7 @@
 package raftkv.cli;
 
-import java.util.Optional;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -62,7 +62,10 @@ final class OutcomeCommand implements Subcommand {
     Optional<Boolean> held;
     try {
       result = cancel ? shared.client().cancel(id) : shared.client().fateOf(id);
-      held = result.fate() == FateResult.Fate.APPLIED ? shared.client().conditionHeld(id) : Optional.empty();
+      held =
+          result.fate() == FateResult.Fate.APPLIED
+              ? shared.client().conditionHeld(id)
+              : Optional.empty();
     } catch (KvException failure) {
       String what = cancel ? "cancel of " + id : "outcome of " + id;
       return new FailureReporter(shared).report(what, failure, "repeat the command, which is safe");
@@ -75,7 +78,8 @@ final class OutcomeCommand implements Subcommand {
       printer.note("if the write had a --session-start, pass the same one");
     }
     return switch (result.fate()) {
-      case APPLIED -> held.map(is -> is ? ExitCode.DONE : ExitCode.NOT_MET).orElse(ExitCode.UNKNOWN);
+      case APPLIED ->
+          held.map(is -> is ? ExitCode.DONE : ExitCode.NOT_MET).orElse(ExitCode.UNKNOWN);
       case NOT_APPLIED, NOT_YET_APPLIED -> ExitCode.NOT_MET;
       case EXPIRED -> ExitCode.UNKNOWN;
     };

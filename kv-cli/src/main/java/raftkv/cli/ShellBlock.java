@@ -1,11 +1,11 @@
 package raftkv.cli;
 
-import java.util.function.Consumer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.ExitCode;
@@ -125,7 +125,8 @@ final class ShellBlock extends InputStream {
     private void checkForMissedEnd(String text) {
       if (text.matches("[\\s\\h]+")) {
         unmeantEnd =
-            input.aboutLine("it has only spaces: empty it to end the command's input, or remove it");
+            input.aboutLine(
+                "it has only spaces: empty it to end the command's input, or remove it");
       } else if (unmeantEnd != null) {
         throw new UsageError(unmeantEnd);
       } else if (mayWarn && Commands.names().contains(text.strip().split("\\s", 2)[0])) {

@@ -1,9 +1,9 @@
 package raftkv.cli;
 
-import java.util.function.Consumer;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParentCommand;
@@ -75,7 +75,8 @@ final class ShellCommand implements Subcommand {
       ForeignSyntax.check(line.words(), line.isDelete(), warnings);
     } catch (UsageError syntax) {
       // Nobody can tell where this command ends: a quoted value may continue on the next lines.
-      int code = report(shared, new UsageError(input.aboutLine(String.valueOf(syntax.getMessage()))));
+      int code =
+          report(shared, new UsageError(input.aboutLine(String.valueOf(syntax.getMessage()))));
       input.discard(new ResultPrinter(shared));
       return code;
     }

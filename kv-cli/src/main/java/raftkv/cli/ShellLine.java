@@ -1,9 +1,9 @@
 package raftkv.cli;
 
-import raftkv.cli.common.Input;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import raftkv.cli.common.Input;
 
 /** A line of the shell, examined for whether the lines after it are commands or its input. */
 record ShellLine(List<Word> words) {

@@ -1,7 +1,5 @@
 package raftkv.cli;
 
-import raftkv.cli.common.TextLines;
-import raftkv.cli.common.ForgottenResult;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,13 +13,13 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
+import raftkv.cli.common.ForgottenResult;
 import raftkv.cli.common.Input;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
-import raftkv.cli.common.UsageError;
-import raftkv.cli.common.Utf8;
+import raftkv.cli.common.TextLines;
 import raftkv.client.KeyRange;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
@@ -29,7 +27,6 @@ import raftkv.client.OperationResult;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.TxnResult;
-import raftkv.client.session.Outcome;
 
 /** Performs a transaction. */
 @Command(

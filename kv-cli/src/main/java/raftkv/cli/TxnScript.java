@@ -1,17 +1,17 @@
 package raftkv.cli;
 
-import java.time.Duration;
-import java.util.regex.Pattern;
-import java.util.regex.Matcher;
-import raftkv.cli.common.TextLines;
-import java.util.function.Consumer;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import raftkv.cli.common.DurationText;
+import raftkv.cli.common.TextLines;
 import raftkv.cli.common.UsageError;
 import raftkv.client.Compare;
 import raftkv.client.Compare.Property;
@@ -97,7 +97,9 @@ final class TxnScript {
     Word first = words.get(0);
     List<Word> rest = words.subList(1, words.size());
     List<Word> arguments =
-        rest.stream().filter(word -> !first.is("if") || !RELATIONS.containsKey(word.text())).toList();
+        rest.stream()
+            .filter(word -> !first.is("if") || !RELATIONS.containsKey(word.text()))
+            .toList();
     ForeignSyntax.check(arguments, first.is("del"), warnings);
     if (first.is("if")) {
       if (!then.isEmpty() || afterElse) {

@@ -113,12 +113,18 @@ class OddInputTest {
     return List.of(
         saved("CRLF", text -> text.replace("\n", "\r\n").getBytes(UTF_8), ""),
         saved("no last line end", text -> text.strip().getBytes(UTF_8), ""),
-        saved("byte-order marks", text -> text.replaceAll("(?m)^(?=.)", "\ufeff").getBytes(UTF_8), ""),
+        saved(
+            "byte-order marks",
+            text -> text.replaceAll("(?m)^(?=.)", "\ufeff").getBytes(UTF_8),
+            ""),
         saved("spaces after marks", text -> text.replace("}\n", "} \n").getBytes(UTF_8), ""),
         saved("UTF-16", text -> text.getBytes(UTF_16), "is UTF-16: convert it"),
         saved("gzip", OddInputTest::gzip, "is compressed with gzip"),
         saved("zip", text -> ("PK\3\4\24\0\0\0" + text).getBytes(UTF_8), "is not a text file"),
-        saved("a code page", text -> text.replace("k1", "k\u00e9").getBytes(ISO_8859_1), "not UTF-8"));
+        saved(
+            "a code page",
+            text -> text.replace("k1", "k\u00e9").getBytes(ISO_8859_1),
+            "not UTF-8"));
   }
 
   private static List<Row> commands() {
@@ -163,21 +169,41 @@ class OddInputTest {
   }
 
   private static Row saved(String name, Function<String, byte[]> save, String refusal) {
-    return new Row(name, reader -> true, reader -> save.apply(reader.entries(TWO)), refusal, refusal.isEmpty() ? BOTH : null);
+    return new Row(
+        name,
+        reader -> true,
+        reader -> save.apply(reader.entries(TWO)),
+        refusal,
+        refusal.isEmpty() ? BOTH : null);
   }
 
   private static Row typed(String lines, String message, @Nullable Map<String, String> stored) {
-    return new Row(lines, Reader::readsCommands, reader -> reader.frame.formatted(lines + "\n").getBytes(UTF_8), message, stored);
+    return new Row(
+        lines,
+        Reader::readsCommands,
+        reader -> reader.frame.formatted(lines + "\n").getBytes(UTF_8),
+        message,
+        stored);
   }
 
-  private static Row listed(Predicate<Reader> concerns, String lines, String warning, String key, String value) {
-    return new Row(lines, concerns, reader -> reader.entries(lines + "\n").getBytes(UTF_8), warning, Map.of(key, value));
+  private static Row listed(
+      Predicate<Reader> concerns, String lines, String warning, String key, String value) {
+    return new Row(
+        lines,
+        concerns,
+        reader -> reader.entries(lines + "\n").getBytes(UTF_8),
+        warning,
+        Map.of(key, value));
   }
 
   static Stream<Arguments> cases() {
     return Stream.of(encodings(), commands(), entries())
         .flatMap(List::stream)
-        .flatMap(row -> Arrays.stream(Reader.values()).filter(row.concerns).map(reader -> Arguments.of(reader, row)));
+        .flatMap(
+            row ->
+                Arrays.stream(Reader.values())
+                    .filter(row.concerns)
+                    .map(reader -> Arguments.of(reader, row)));
   }
 
   @BeforeAll
@@ -218,7 +244,15 @@ class OddInputTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"put k -", "cas k - --if-absent", "txn", "load -", "load /dev/stdin", "put --from -"})
+  @ValueSource(
+      strings = {
+        "put k -",
+        "cas k - --if-absent",
+        "txn",
+        "load -",
+        "load /dev/stdin",
+        "put --from -"
+      })
   void inputThatEndsInALineOfSpacesDoesNotSwallowTheScript(String command) {
     Call call = call("shell", ("  " + command + "\na 1\n  \n  del orders\n").getBytes(UTF_8));
 
@@ -253,7 +287,11 @@ class OddInputTest {
 
   private static Map<String, String> stored() {
     Map<String, String> stored = new TreeMap<>();
-    cluster.client().list(PageRequest.of(""), ReadMode.LINEARIZABLE).entries().forEach(entry -> stored.put(entry.key(), entry.value().toText()));
+    cluster
+        .client()
+        .list(PageRequest.of(""), ReadMode.LINEARIZABLE)
+        .entries()
+        .forEach(entry -> stored.put(entry.key(), entry.value().toText()));
     return stored;
   }
 

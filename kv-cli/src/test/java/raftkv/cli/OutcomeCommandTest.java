@@ -1,17 +1,17 @@
 package raftkv.cli;
 
-import raftkv.client.session.RequestId;
-import raftkv.testing.KvCluster;
-import java.util.function.Function;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Arrays;
+import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.cli.CallFixture.Call;
+import raftkv.client.session.RequestId;
 import raftkv.proto.kv.v1.GetRequestOutcomeRequest;
+import raftkv.testing.KvCluster;
 
 /** The command outcome, and what it and a retry say about a condition. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

@@ -19,7 +19,10 @@ import raftkv.proto.kv.v1.RequestOutcome;
 public record FateResult(Fate fate, long index, @Nullable Record answer, AnsweredBy by) {
   /** What the cluster knows of a write. */
   public enum Fate {
-    /** It was applied. If it had a condition, {@code answer} and {@link KvClient#conditionHeld} say whether that held. */
+    /**
+     * It was applied. If it had a condition, {@code answer} and {@link KvClient#conditionHeld} say
+     * whether that held.
+     */
     APPLIED,
     /** It has not been applied yet, but may still be in flight. */
     NOT_YET_APPLIED,

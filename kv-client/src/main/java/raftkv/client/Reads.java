@@ -1,8 +1,8 @@
 package raftkv.client;
 
-import java.util.function.Function;
-import java.util.Optional;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
 import raftkv.client.session.RequestId;
@@ -133,7 +133,10 @@ final class Reads {
    */
   static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, FateResult> cancel(
       RequestId id) {
-    return outcome(outcomeRequest(id).setCancel(true).build(), RequestKind.WRITE_WITH_GIVEN_ID, FateResult::of);
+    return outcome(
+        outcomeRequest(id).setCancel(true).build(),
+        RequestKind.WRITE_WITH_GIVEN_ID,
+        FateResult::of);
   }
 
   /** Acknowledges the responses up to the floor, by sealing a number that is not in use. */
@@ -141,11 +144,14 @@ final class Reads {
       RequestId unused, long floor) {
     return outcome(
         outcomeRequest(unused).setCancel(true).setAckSeq(floor).build(),
-        RequestKind.WRITE_WITH_GIVEN_ID, FateResult::of);
+        RequestKind.WRITE_WITH_GIVEN_ID,
+        FateResult::of);
   }
 
   private static <R> Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, R> outcome(
-      GetRequestOutcomeRequest request, RequestKind kind, Function<GetRequestOutcomeResponse, R> result) {
+      GetRequestOutcomeRequest request,
+      RequestKind kind,
+      Function<GetRequestOutcomeResponse, R> result) {
     return new Operation<>(
         KvServiceGrpc.getGetRequestOutcomeMethod(),
         kind,
@@ -153,7 +159,7 @@ final class Reads {
             PipelineCall.Builder::setGetRequestOutcome, PipelineAnswer::getGetRequestOutcome),
         request,
         GetRequestOutcomeResponse::getHeader,
-        result::apply);
+        result);
   }
 
   private static GetRequestOutcomeRequest.Builder outcomeRequest(RequestId id) {

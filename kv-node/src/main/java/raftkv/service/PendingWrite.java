@@ -1,8 +1,5 @@
 package raftkv.service;
 
-import raftkv.state.model.Rejection;
-import raftkv.state.model.RequestIdentity;
-import raftkv.raft.Check;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.errors.Outcome;
@@ -11,6 +8,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
+import raftkv.raft.Check;
 import raftkv.service.activity.Cost;
 import raftkv.service.auth.AuthRefusals;
 import raftkv.service.auth.Credentials;
@@ -19,6 +17,8 @@ import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
+import raftkv.state.model.Rejection;
+import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.Txn;
 
 /**

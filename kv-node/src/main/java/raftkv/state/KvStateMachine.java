@@ -1,8 +1,8 @@
 package raftkv.state;
 
-import java.util.Optional;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -135,7 +135,13 @@ public final class KvStateMachine implements StateMachine {
         return new Examined(refusal, operation.freesSpace(), 0, level);
       }
       boolean needsValues = storedValueBytes() > 0 && NeededValues.mayExist(operation);
-      return new Examined(null, operation.freesSpace(), answerBytes(operation), level, needsValues, operation.newLeases());
+      return new Examined(
+          null,
+          operation.freesSpace(),
+          answerBytes(operation),
+          level,
+          needsValues,
+          operation.newLeases());
     } catch (MalformedInput malformed) {
       return new Examined(Refusal.invalid(String.valueOf(malformed.getMessage())), false, 0);
     }

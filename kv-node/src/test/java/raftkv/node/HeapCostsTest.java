@@ -1,6 +1,5 @@
 package raftkv.node;
 
-import java.util.function.Predicate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.lang.management.ManagementFactory;
@@ -8,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
@@ -98,7 +98,8 @@ class HeapCostsTest {
     Bytes hash = KvValue.text("x".repeat(60)).bytes();
     assertStateCovers("a user", i -> auth(new AuthChange.AddUser("user-" + i, hash)));
     assertStateCovers("a role", i -> auth(new AuthChange.AddRole("role-" + i)));
-    assertStateCovers("a user's role", i -> auth(new AuthChange.GrantRole("user-" + i, "role-" + i)));
+    assertStateCovers(
+        "a user's role", i -> auth(new AuthChange.GrantRole("user-" + i, "role-" + i)));
     assertStateCovers(
         "a permission",
         i ->
@@ -143,7 +144,8 @@ class HeapCostsTest {
     for (int i = 0; i < COUNT; i++) {
       KeyRange range = KeyRange.between(name(i), name(COUNT + 1));
       charged += WatchLimits.heapBytes(range);
-      stream.create(new ClientWatch.Request(Selection.of(range), 0, true), cluster.deadline(), new Silent());
+      stream.create(
+          new ClientWatch.Request(Selection.of(range), 0, true), cluster.deadline(), new Silent());
     }
     cluster.await(
         "all watches",
@@ -169,7 +171,8 @@ class HeapCostsTest {
     Silent caller = new Silent();
 
     long waiting =
-        objectBytesOf(i -> node.layer().locks().acquire(lock, lease(i), null, cluster.deadline(), caller));
+        objectBytesOf(
+            i -> node.layer().locks().acquire(lock, lease(i), null, cluster.deadline(), caller));
 
     assertThat(caller.ends).hasSize(1).first().isInstanceOf(Place.class);
     assertCovers("a waiter", (long) COUNT * MemoryPlan.WAITING_REQUEST_BYTES, waiting);
@@ -223,7 +226,8 @@ class HeapCostsTest {
   }
 
   private static Txn attach(Bytes key, long lease) {
-    TxnStep put = new TxnStep.Store(key, KvValue.text(""), false, TxnStep.LeaseChange.ATTACH, lease, false);
+    TxnStep put =
+        new TxnStep.Store(key, KvValue.text(""), false, TxnStep.LeaseChange.ATTACH, lease, false);
     return new Txn(null, new TxnBranches(List.of(), List.of(put), List.of()));
   }
 

@@ -1,10 +1,8 @@
 package raftkv.node;
 
-import raftkv.state.model.RevokeLease;
-import raftkv.state.model.GrantLease;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -19,6 +17,7 @@ import raftkv.ports.Written;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.Delete;
+import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
@@ -26,6 +25,7 @@ import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Put;
 import raftkv.state.model.RequestIdentity;
+import raftkv.state.model.RevokeLease;
 import raftkv.state.model.SetLimits;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
@@ -199,7 +199,8 @@ class LimitMonitorTest {
     List<TxnStep> puts = new ArrayList<>();
     for (String key : keys) {
       KvValue text = KvValue.text(key);
-      puts.add(new TxnStep.Store(text.bytes(), text, false, TxnStep.LeaseChange.OWN, 600_000, false));
+      puts.add(
+          new TxnStep.Store(text.bytes(), text, false, TxnStep.LeaseChange.OWN, 600_000, false));
     }
     return new Txn(null, new TxnBranches(List.of(), puts, List.of()));
   }

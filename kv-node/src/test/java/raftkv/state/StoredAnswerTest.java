@@ -1,6 +1,5 @@
 package raftkv.state;
 
-import raftkv.state.auth.Rights;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.state.TestLog.bytes;
 import static raftkv.state.TestLog.simple;
@@ -9,6 +8,7 @@ import static raftkv.state.TestLog.windowed;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.raft.Bytes;
+import raftkv.state.auth.Rights;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;

@@ -1,10 +1,10 @@
 package raftkv.server;
 
-import java.util.stream.Collectors;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import raftkv.admin.Surroundings;
@@ -70,7 +70,8 @@ public final class OptionParser {
     try {
       parse(line, words, new OptionSources(environment, ConfigFile.NONE));
       if (options.config != null) {
-        OptionSources sources = new OptionSources(environment, ConfigFile.read(options.config, line));
+        OptionSources sources =
+            new OptionSources(environment, ConfigFile.read(options.config, line));
         CommandLine.ParseResult parsed = parse(line, words, sources);
         if (options.id != null) {
           sources.emptyValues(parsed, OptionValues.directory(options, options.id));

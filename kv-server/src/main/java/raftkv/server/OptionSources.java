@@ -1,8 +1,8 @@
 package raftkv.server;
 
-import java.util.ArrayList;
-import java.nio.file.Path;
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

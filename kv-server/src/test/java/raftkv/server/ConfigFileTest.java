@@ -76,16 +76,19 @@ class ConfigFileTest {
     assertThatThrownBy(() -> OptionParser.node(path, Map.of())).hasMessageContaining("line 3");
     assertThatThrownBy(() -> parse(Map.of(), "--config", path, "--data-dir", ""))
         .hasMessageContaining("the path is empty");
-    assertThat(parse(Map.of("KV_DATA_DIR", "d"), "--config", path).dataDirectory()).hasToString("d");
+    assertThat(parse(Map.of("KV_DATA_DIR", "d"), "--config", path).dataDirectory())
+        .hasToString("d");
   }
 
   @Test
   void otherEmptyValuesCauseAWarningButEmptyVariablesDoNot() throws IOException {
-    String path = file("id = 1\nport = 9001\npeers =\ncluster-secret-file =\n", StandardCharsets.UTF_8);
+    String path =
+        file("id = 1\nport = 9001\npeers =\ncluster-secret-file =\n", StandardCharsets.UTF_8);
     String[] words = {"--config", path};
 
     OptionParser.Serve serve =
-        (OptionParser.Serve) OptionParser.parse(words, Map.of("KV_DATA_DIR", "", "KV_JOIN", ""), "test");
+        (OptionParser.Serve)
+            OptionParser.parse(words, Map.of("KV_DATA_DIR", "", "KV_JOIN", ""), "test");
 
     assertThat(serve.warnings())
         .satisfiesExactlyInAnyOrder(

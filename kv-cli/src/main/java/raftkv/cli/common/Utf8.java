@@ -1,11 +1,8 @@
 package raftkv.cli.common;
 
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.KvValue;
 
@@ -60,7 +57,8 @@ public final class Utf8 {
     }
     // A value may have any bytes, but the key or command before it is text.
     String firstWord = text(sample, 0, bytes.split("\\s", 2)[0].length());
-    boolean startsAsText = firstWord != null && firstWord.chars().noneMatch(Character::isISOControl);
+    boolean startsAsText =
+        firstWord != null && firstWord.chars().noneMatch(Character::isISOControl);
     if (!startsAsText && bytes.indexOf(0) >= 0) {
       throw new UsageError(name + " is not a text file: decompress it, or save it as plain text");
     }

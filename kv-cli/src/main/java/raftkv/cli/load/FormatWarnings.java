@@ -1,9 +1,9 @@
 package raftkv.cli.load;
 
-import java.util.HashSet;
-import java.util.Set;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,9 +1,6 @@
 package raftkv.cli.load;
 
 import java.io.ByteArrayOutputStream;
-import raftkv.cli.common.TextLines.BareCr;
-import raftkv.cli.common.TextLines;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,12 +11,13 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Input;
+import raftkv.cli.common.TextLines;
+import raftkv.cli.common.TextLines.BareCr;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.Utf8;
 import raftkv.client.Keys;
@@ -156,7 +154,9 @@ public final class LoadFile implements AutoCloseable {
         digest.update((byte) (style == LoadEntry.Style.RAW ? 'r' : 'p'));
       }
       BareCr bareCr = style == LoadEntry.Style.PROPERTIES ? BareCr.ENDS_LINE : BareCr.IS_DATA;
-      text = new TextLines(new DigestInputStream(file, digest), name, bareCr, limits.maxLineBytes(style));
+      text =
+          new TextLines(
+              new DigestInputStream(file, digest), name, bareCr, limits.maxLineBytes(style));
     }
 
     /** The line number of the last entry, from 1. */

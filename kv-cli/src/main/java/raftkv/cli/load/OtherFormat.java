@@ -52,7 +52,9 @@ enum OtherFormat {
   QUOTED_PROPERTY(
       "a quoted value", "the quotes become part of it", "[^=:]*[=:]\\s*([\"']).*\\1\\s*$"),
   SECTION(
-      "a section of nested YAML", "nesting is ignored: give each key its full name", "[^=:]*:\\s*$"),
+      "a section of nested YAML",
+      "nesting is ignored: give each key its full name",
+      "[^=:]*:\\s*$"),
   PROPERTY_SUFFIX(
       "a value with a trailing comment or whitespace",
       "it becomes part of the value",

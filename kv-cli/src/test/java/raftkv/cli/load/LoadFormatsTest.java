@@ -1,11 +1,9 @@
 package raftkv.cli.load;
 
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -14,6 +12,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -200,11 +200,13 @@ class LoadFormatsTest {
   @Test
   void onlySoManyKeysAreRememberedToFindRepetitions() throws IOException {
     int max = FormatWarnings.MAX_REMEMBERED_KEYS;
-    String keys = IntStream.rangeClosed(1, max + 1).mapToObj(i -> i + " v\n").collect(Collectors.joining());
+    String keys =
+        IntStream.rangeClosed(1, max + 1).mapToObj(i -> i + " v\n").collect(Collectors.joining());
     byte[] bytes = (keys + (max + 1) + " w\n" + max + " w\n").getBytes(StandardCharsets.UTF_8);
 
     try (LoadFile file =
-        LoadFile.open("-", new ByteArrayInputStream(bytes), LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
+        LoadFile.open(
+            "-", new ByteArrayInputStream(bytes), LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
       assertThat(file.check().doubts()).startsWith("line " + (max + 3) + " looks like a key that");
     }
   }
@@ -271,8 +273,7 @@ class LoadFormatsTest {
     Call call = load("a 1\rb 2\n \t\n\ufeffc 3\n".getBytes(StandardCharsets.UTF_8), command);
 
     assertThat(call.code()).isZero();
-    assertThat(call.err())
-        .contains("line 1 looks like lines that end in a bare CR");
+    assertThat(call.err()).contains("line 1 looks like lines that end in a bare CR");
     assertThat(stored("c")).isEqualTo("3");
   }
 

@@ -211,7 +211,8 @@ public record NodeStatus(
    * @param maxLeases the number of leases above which grants are refused
    * @param historyAgeNanos how far back the history reaches, at least
    */
-  public record StoreStatus(long maxIndexBytes, long maxLeases, boolean isFull, long historyAgeNanos) {
+  public record StoreStatus(
+      long maxIndexBytes, long maxLeases, boolean isFull, long historyAgeNanos) {
     /** Before the state is loaded. */
     public static final StoreStatus UNKNOWN = new StoreStatus(0, 0, false, 0);
   }

@@ -137,6 +137,9 @@ public final class LimitMonitor {
 
   public NodeStatus.StoreStatus status() {
     return new NodeStatus.StoreStatus(
-        capacity.maxIndexBytes(), capacity.maxLeases(), capacity.refusal() != null, times.ageNanos(context.now()));
+        capacity.maxIndexBytes(),
+        capacity.maxLeases(),
+        capacity.refusal() != null,
+        times.ageNanos(context.now()));
   }
 }

@@ -47,7 +47,9 @@ final class WriteAdmission {
       return Refusal.levelTooLow();
     }
     Refusal full =
-        command.freesSpace() ? null : new StoreCapacity(context, ports.machine()).refusal(command.newLeases());
+        command.freesSpace()
+            ? null
+            : new StoreCapacity(context, ports.machine()).refusal(command.newLeases());
     if (full != null) {
       return full;
     }

@@ -1,6 +1,5 @@
 package raftkv.state.lease;
 
-import raftkv.ports.MemoryPlan;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -10,6 +9,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LeaseBook;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvEntry;

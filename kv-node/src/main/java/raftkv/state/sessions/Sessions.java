@@ -1,10 +1,10 @@
 package raftkv.state.sessions;
 
-import java.util.Optional;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;

@@ -1,6 +1,5 @@
 package raftkv.api.kv;
 
-import raftkv.state.auth.Rights;
 import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.WriteRequest;
@@ -9,6 +8,7 @@ import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
+import raftkv.state.auth.Rights;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.OutcomeQuery;

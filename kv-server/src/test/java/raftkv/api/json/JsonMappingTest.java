@@ -1,6 +1,5 @@
 package raftkv.api.json;
 
-import raftkv.proto.kv.v1.GetRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -44,6 +43,7 @@ import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
+import raftkv.proto.kv.v1.GetRequest;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PutRequest;
 
