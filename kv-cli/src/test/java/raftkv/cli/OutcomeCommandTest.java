@@ -47,12 +47,13 @@ class OutcomeCommandTest {
       cluster.client().put("k", large);
       String lost = "cas k new --if-absent --client-id me --seq 1";
       String won = "cas other " + large + " --if-absent --client-id me --seq 2";
-      cli.apply(lost);
-      cli.apply(won);
+      assertThat(cli.apply(lost).code()).isOne();
+      assertThat(cli.apply(won).code()).isZero();
       assertOutcomes(cli);
 
       for (int other = 0; other < 8; other++) {
-        cli.apply("cas k new --if-absent --seq 1 --client-id other" + other);
+        Call call = cli.apply("cas k new --if-absent --seq 1 --client-id other" + other);
+        assertThat(call.code()).isOne();
       }
 
       assertThat(cluster.client().fateOf(new RequestId("me", 1)).answer()).isNull();
@@ -61,7 +62,7 @@ class OutcomeCommandTest {
       assertThat(cli.apply(lost).err()).contains("condition not met").doesNotContain("applied");
       assertThat(cli.apply(won).code()).isZero();
 
-      cli.apply("snapshot");
+      assertThat(cli.apply("snapshot").code()).isZero();
       cluster.restart(1);
       cluster.awaitReady();
       Call forgotten = cli.apply("outcome --client-id me --seq 1");

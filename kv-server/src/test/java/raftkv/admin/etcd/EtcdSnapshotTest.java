@@ -196,12 +196,12 @@ final class EtcdSnapshotTest {
 
   @Test
   void indexIsLimitedToItsShareOfTheHeap() throws IOException {
-    // 250 for the lease, 48 for its key, 112 + 1 + 89 for the entry: 5/8 of 800.
-    DatabaseBuilder database = new DatabaseBuilder().lease(1, 5).put("k", 89, 1);
-    assertThat(read(database.build(), 800, notes::add).entries()).hasSize(1);
+    // 384 for the lease, 48 for its key, 112 + 1 + 95 for the entry: 5/8 of 1,024.
+    DatabaseBuilder database = new DatabaseBuilder().lease(1, 5).put("k", 95, 1);
+    assertThat(read(database.build(), 1_024, notes::add).entries()).hasSize(1);
 
-    byte[] file = database.put("k", 90, 1).build();
-    assertFails(ExitCode.MEMORY, "set KV_HEAP=2m", () -> read(file, 800, notes::add));
+    byte[] file = database.put("k", 96, 1).build();
+    assertFails(ExitCode.MEMORY, "set KV_HEAP=2m", () -> read(file, 1_024, notes::add));
   }
 
   @Test
