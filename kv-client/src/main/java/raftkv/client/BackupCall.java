@@ -37,7 +37,7 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
   /** A backup is requested again after a login only if none of it has been delivered. */
   static CompletableFuture<BackupResponse> start(
       Engine engine,
-      NodeChannel node,
+      Endpoint node,
       BackupRequest request,
       Duration timeout,
       Consumer<BackupResponse> messages) {
@@ -49,7 +49,8 @@ final class BackupCall extends ClientCall.Listener<BackupResponse> {
         node,
         timeout,
         (token, timeoutNanos) ->
-            new BackupCall(engine.contract(), node, timeoutNanos, noting).send(request, token),
+            new BackupCall(engine.contract(), node.connection(), timeoutNanos, noting)
+                .send(request, token),
         untouched::get);
   }
 

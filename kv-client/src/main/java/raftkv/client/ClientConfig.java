@@ -19,7 +19,8 @@ import raftkv.client.session.RetryPolicy;
  *
  * @param endpoints addresses of the nodes, at least one, as {@code host:port}. Without {@linkplain
  *     KvClient#connectWithDiscovery discovery} the client connects to no other address, so list all
- *     members. An item may hold several, separated by commas
+ *     members, or an address that leads to all of them. An item may hold several, separated by
+ *     commas
  * @param timeout for each request, including its retries
  * @param maxInFlight the maximum number of writes in flight. Above 128, the default window of a
  *     session, the client opens several sessions

@@ -51,9 +51,9 @@ import raftkv.proto.kv.v1.TransferLeadershipResponse;
  * cluster.proto} describes.
  *
  * <p>Most calls query one node and are not retried; its {@code endpoint} is an index into {@link
- * #endpoints}. {@link #transferLeadership}, {@link #finishUpgrade} and the calls for limits find
- * the leader. A future fails with a {@link KvException} if the node rejects the call or it times
- * out.
+ * #endpoints}. {@link #transferLeadership}, {@link #finishUpgrade} and the calls for limits choose
+ * an endpoint themselves. A future fails with a {@link KvException} if the node rejects the call or
+ * it times out.
  *
  * <pre>{@code
  * ClusterCalls cluster = client.cluster();
@@ -69,7 +69,7 @@ public final class ClusterCalls {
 
   /** The endpoints of this client, in the order in which they were configured. */
   public List<String> endpoints() {
-    return engine.configured().stream().map(NodeChannel::toString).toList();
+    return engine.configured().stream().map(Endpoint::toString).toList();
   }
 
   /**
@@ -344,12 +344,12 @@ public final class ClusterCalls {
   }
 
   private <Q extends MessageLite, A> CompletableFuture<A> once(
-      NodeChannel node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
+      Endpoint node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
     return once(engine, node, method, message, timeout);
   }
 
   static <Q extends MessageLite, A> CompletableFuture<A> once(
-      Engine engine, NodeChannel node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
+      Engine engine, Endpoint node, MethodDescriptor<Q, A> method, Q message, Duration timeout) {
     Objects.requireNonNull(message, "request");
     return DirectCall.start(
         engine,
@@ -360,7 +360,7 @@ public final class ClusterCalls {
   }
 
   static <Q extends MessageLite, A> CompletableFuture<A> send(
-      NodeChannel node, MethodDescriptor<Q, A> method, Q message, Token token, long timeoutNanos) {
+      Endpoint node, MethodDescriptor<Q, A> method, Q message, Token token, long timeoutNanos) {
     CompletableFuture<A> result = new CompletableFuture<>();
     ResponseCallback<A> callback =
         new ResponseCallback<>() {
@@ -374,7 +374,7 @@ public final class ClusterCalls {
             result.completeExceptionally(error.asException());
           }
         };
-    node.call(method, message, token, timeoutNanos, callback);
+    node.connection().call(method, message, token, timeoutNanos, callback);
     return result;
   }
 }

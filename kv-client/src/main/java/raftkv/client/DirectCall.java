@@ -13,7 +13,7 @@ import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
 
 /**
- * A call to one particular node, which is repeated only after a login.
+ * A call to one particular endpoint, which is repeated only after a login.
  *
  * <p>Such calls also diagnose a cluster without a quorum, where no login succeeds. So if the login
  * is unavailable or takes half of the timeout, the call is sent anyway: the node may not require a
@@ -21,7 +21,7 @@ import raftkv.client.session.Recovery;
  */
 final class DirectCall<A> {
   private final Engine engine;
-  private final NodeChannel node;
+  private final Endpoint node;
   private final Sender<A> sender;
   private final BooleanSupplier repeatable;
   private final Login.Renewals renewals;
@@ -34,7 +34,7 @@ final class DirectCall<A> {
 
   private DirectCall(
       Engine engine,
-      NodeChannel node,
+      Endpoint node,
       Duration timeout,
       Sender<A> sender,
       BooleanSupplier repeatable) {
@@ -53,7 +53,7 @@ final class DirectCall<A> {
    */
   static <A> CompletableFuture<A> start(
       Engine engine,
-      NodeChannel node,
+      Endpoint node,
       Duration timeout,
       Sender<A> sender,
       BooleanSupplier repeatable) {
@@ -101,6 +101,10 @@ final class DirectCall<A> {
           .login()
           .whenReady(node, result.deadlineNanos(), this::send, error -> fail(explain(error, why)));
     } else {
+      if (failure instanceof KvException why && why.details().containsKey(KvException.TIMED_OUT)) {
+        // The caller's next call should not meet the same silent connection.
+        node.use();
+      }
       result.completeExceptionally(failure);
     }
   }

@@ -43,13 +43,13 @@ final class Discovery {
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
 
   private final Engine engine;
-  private final List<NodeChannel> configured;
+  private final List<Endpoint> configured;
 
   /** The verified connections, by node id. */
-  private final Map<Integer, NodeChannel> discovered = new TreeMap<>();
+  private final Map<Integer, Endpoint> discovered = new TreeMap<>();
 
   /** The connections that this round is verifying. */
-  private final List<NodeChannel> candidates = new ArrayList<>();
+  private final List<Endpoint> candidates = new ArrayList<>();
 
   private final CompletableFuture<Void> firstRound = new CompletableFuture<>();
   private volatile List<String> endpoints;
@@ -67,7 +67,7 @@ final class Discovery {
   /** Until then, a caller is willing to wait for the nodes that the first round found too slow. */
   private volatile long patientUntilNanos;
 
-  Discovery(Engine engine, List<NodeChannel> configured) {
+  Discovery(Engine engine, List<Endpoint> configured) {
     this.engine = engine;
     this.configured = configured;
     this.endpoints = addresses();
@@ -115,20 +115,20 @@ final class Discovery {
     inRound = true;
     roundStartNanos = engine.loop().nowNanos();
     cancelTimer.run();
-    List<NodeChannel> nodes = new ArrayList<>(configured);
+    List<Endpoint> nodes = new ArrayList<>(configured);
     nodes.addAll(discovered.values());
-    Map<NodeChannel, CompletableFuture<MembersResponse>> responses = new LinkedHashMap<>();
+    Map<Endpoint, CompletableFuture<MembersResponse>> responses = new LinkedHashMap<>();
     nodes.forEach(node -> responses.put(node, requestMembers(node)));
     whenAllEnd(List.copyOf(responses.values()), () -> onLists(responses));
   }
 
-  private void onLists(Map<NodeChannel, CompletableFuture<MembersResponse>> responses) {
+  private void onLists(Map<Endpoint, CompletableFuture<MembersResponse>> responses) {
     responses.values().removeIf(CompletableFuture::isCompletedExceptionally);
     List<MembersResponse> lists = responses.values().stream().map(CompletableFuture::join).toList();
     keepNewest(lists);
     Map<Integer, List<String>> needed = new TreeMap<>();
     newest.getMembersList().forEach(member -> needed.put(member.getNodeId(), addressesOf(member)));
-    for (NodeChannel node : configured) {
+    for (Endpoint node : configured) {
       CompletableFuture<MembersResponse> response = responses.get(node);
       if (response != null && isFromCurrentMember(response.join())) {
         needed.remove(response.join().getHeader().getNodeId());
@@ -199,9 +199,9 @@ final class Discovery {
     if (discovered.containsKey(id) || endpoints.contains(address)) {
       return CompletableFuture.completedFuture(address);
     }
-    NodeChannel node;
+    Endpoint node;
     try {
-      node = engine.channelTo(address);
+      node = engine.endpointAt(address, Endpoint.Origin.DISCOVERED);
     } catch (IllegalArgumentException malformed) {
       return CompletableFuture.failedFuture(malformed);
     }
@@ -214,7 +214,7 @@ final class Discovery {
    * Asks an address which node it is, without showing it the token. While authentication is on,
    * only etcd's member list is public; its cluster id is the first 63 bits of ours.
    */
-  private CompletableFuture<Boolean> isMember(int id, NodeChannel node) {
+  private CompletableFuture<Boolean> isMember(int id, Endpoint node) {
     String cluster = clusterId;
     if (engine.login().token().isEmpty()) {
       return anonymously(
@@ -230,11 +230,11 @@ final class Discovery {
   }
 
   private <Q extends MessageLite, A> CompletableFuture<A> anonymously(
-      NodeChannel node, MethodDescriptor<Q, A> method, Q request) {
+      Endpoint node, MethodDescriptor<Q, A> method, Q request) {
     return ClusterCalls.send(node, method, request, Token.NONE, timeoutNanos());
   }
 
-  private void verify(int id, NodeChannel node, boolean matches) {
+  private void verify(int id, Endpoint node, boolean matches) {
     if (!matches) {
       engine.trace(node + " is not node " + id + " of this cluster: not used");
       return;
@@ -244,10 +244,11 @@ final class Discovery {
     discovered.put(id, node);
     endpoints = addresses();
     engine.addEndpoint(id, node);
-    node.whenDisconnected(() -> engine.loop().executeIfOpen(() -> onDisconnected(id, node)));
+    node.connection()
+        .whenDisconnected(() -> engine.loop().executeIfOpen(() -> onDisconnected(id, node)));
   }
 
-  private void onDisconnected(int id, NodeChannel node) {
+  private void onDisconnected(int id, Endpoint node) {
     if (discovered.get(id) == node) {
       drop(id);
       pauseNanos = MIN_PAUSE_NANOS;
@@ -289,7 +290,7 @@ final class Discovery {
   }
 
   private void closeCandidates() {
-    candidates.forEach(NodeChannel::close);
+    candidates.forEach(Endpoint::close);
     candidates.clear();
   }
 
@@ -300,7 +301,7 @@ final class Discovery {
     return List.copyOf(all);
   }
 
-  private CompletableFuture<MembersResponse> requestMembers(NodeChannel node) {
+  private CompletableFuture<MembersResponse> requestMembers(Endpoint node) {
     return ClusterCalls.once(
         engine,
         node,

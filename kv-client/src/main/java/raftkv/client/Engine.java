@@ -34,10 +34,11 @@ final class Engine implements AutoCloseable {
   private final ClientLoop loop;
   private final Contract contract;
   private final @Nullable ClientTls tls;
-  private final List<NodeChannel> configured;
+  private final @Nullable String tlsServerName;
+  private final List<Endpoint> configured;
 
   /** The discovered endpoints, by their number in the leader map. Removed ones stay, closed. */
-  private final Map<Integer, NodeChannel> discovered = new HashMap<>();
+  private final Map<Integer, Endpoint> discovered = new HashMap<>();
 
   private final @Nullable Discovery discovery;
   private final LeaderMap leaders;
@@ -52,16 +53,18 @@ final class Engine implements AutoCloseable {
   final KeepAlives keepAlives = new KeepAlives();
   final SleepDetector sleepDetector;
 
-  Engine(ClientConfig config, boolean discovers, @Nullable Credentials credentials) {
-    this(config, discovers, credentials, System::currentTimeMillis);
+  Engine(ClientConfig config) {
+    this(config, false, null, null, System::currentTimeMillis);
   }
 
   Engine(
       ClientConfig config,
       boolean discovers,
       @Nullable Credentials credentials,
+      @Nullable String tlsServerName,
       LongSupplier wallMillis) {
     this.config = config;
+    this.tlsServerName = tlsServerName;
     if (config.tls() == null) {
       NodeAddress.checkPlaintext(config.endpoints());
     }
@@ -69,8 +72,11 @@ final class Engine implements AutoCloseable {
     this.loop = new ClientLoop(wallMillis); // After the checks, or a failure leaks its selector.
     this.contract = new Contract(loop, config.timeout());
     this.sleepDetector = new SleepDetector(loop);
-    this.configured = config.endpoints().stream().map(this::channelTo).toList();
-    this.leaders = new LeaderMap(configured.stream().map(NodeChannel::toString).toList());
+    this.configured =
+        config.endpoints().stream()
+            .map(address -> endpointAt(address, Endpoint.Origin.CONFIGURED))
+            .toList();
+    this.leaders = new LeaderMap(configured.stream().map(Endpoint::toString).toList());
     this.questions = new LeaderQuestions(this);
     this.login = new Login(this, credentials);
     this.sessions = new SessionPool(this);
@@ -113,26 +119,44 @@ final class Engine implements AutoCloseable {
     return login;
   }
 
+  LeaderQuestions questions() {
+    return questions;
+  }
+
+  @Nullable ClientTls tls() {
+    return tls;
+  }
+
+  @Nullable String tlsServerName() {
+    return tlsServerName;
+  }
+
   SessionPool sessions() {
     return sessions;
   }
 
-  /** The connection to an endpoint, by its number in the leader map. */
-  NodeChannel node(int endpoint) {
+  /** An endpoint, by its number in the leader map. */
+  Endpoint node(int endpoint) {
     return endpoint < configured.size()
         ? configured.get(endpoint)
         : Objects.requireNonNull(discovered.get(endpoint));
   }
 
-  /** The configured endpoints and the discovered ones that are in use. */
-  List<NodeChannel> nodesInUse() {
-    return IntStream.iterate(0, leaders::following)
-        .limit(leaders.size())
-        .mapToObj(this::node)
-        .toList();
+  /** The number in the leader map of an endpoint that is in use. */
+  int numberOf(Endpoint endpoint) {
+    return numbersInUse().filter(number -> node(number) == endpoint).findFirst().orElseThrow();
   }
 
-  List<NodeChannel> configured() {
+  private IntStream numbersInUse() {
+    return IntStream.iterate(0, leaders::following).limit(leaders.size());
+  }
+
+  /** The configured endpoints and the discovered ones that are in use. */
+  List<Endpoint> nodesInUse() {
+    return numbersInUse().mapToObj(this::node).toList();
+  }
+
+  List<Endpoint> configured() {
     return configured;
   }
 
@@ -140,12 +164,12 @@ final class Engine implements AutoCloseable {
     return discovery;
   }
 
-  NodeChannel channelTo(String address) {
-    return new NodeChannel(Address.parse(address), loop, tls);
+  Endpoint endpointAt(String address, Endpoint.Origin origin) {
+    return new Endpoint(this, Address.parse(address), origin);
   }
 
   /** Starts to send requests to a discovered member. */
-  void addEndpoint(int nodeId, NodeChannel node) {
+  void addEndpoint(int nodeId, Endpoint node) {
     discovered.put(leaders.add(nodeId, node.toString()), node);
   }
 
@@ -257,10 +281,6 @@ final class Engine implements AutoCloseable {
     }
   }
 
-  void ask(int endpoint) {
-    questions.ask(endpoint);
-  }
-
   @Override
   public void close() {
     contract.close(
@@ -272,7 +292,7 @@ final class Engine implements AutoCloseable {
     CompletableFuture<Void> ended =
         CompletableFuture.allOf(
             nodesInUse().stream()
-                .map(NodeChannel::endIdlePipeline)
+                .map(node -> node.connection().endIdlePipeline())
                 .toArray(CompletableFuture<?>[]::new));
     Runnable unused = loop.schedule(() -> ended.complete(null), PIPELINE_END_NANOS);
     return ended;
@@ -286,8 +306,8 @@ final class Engine implements AutoCloseable {
     if (discovery != null) {
       discovery.close();
     }
-    configured.forEach(NodeChannel::close);
-    discovered.values().forEach(NodeChannel::close);
+    configured.forEach(Endpoint::close);
+    discovered.values().forEach(Endpoint::close);
     loop.close();
   }
 }

@@ -15,6 +15,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
@@ -57,6 +59,15 @@ final class ErrorReader {
           "TOO_MANY_STREAMS",
           "NOT_PERMITTED");
 
+  /** How gRPC begins its description of a response that is not gRPC. The whole body follows. */
+  private static final Pattern HTTP_STATUS = Pattern.compile("HTTP status code ([0-9]{3})");
+
+  private static final String HTTP_STATUS_DETAIL = "http_status";
+  private static final String TOO_LARGE = "413";
+
+  /** HTTP's client errors, except for 408 Request Timeout and 429 Too Many Requests. */
+  private static final Pattern PERMANENT_HTTP_STATUS = Pattern.compile("4(?!08|29)..");
+
   private ErrorReader() {}
 
   /**
@@ -80,6 +91,10 @@ final class ErrorReader {
     /** Whether the connection failed, so that no node explained the error. */
     boolean isTransportError() {
       return ErrorReader.isTransportError(failure);
+    }
+
+    boolean isTooLargeForProxy() {
+      return TOO_LARGE.equals(details.get(HTTP_STATUS_DETAIL));
     }
 
     boolean hasTlsProblem() {
@@ -212,6 +227,10 @@ final class ErrorReader {
   }
 
   private static ParsedError withoutDetails(Status status, boolean reachedConnection) {
+    Matcher http = HTTP_STATUS.matcher(String.valueOf(status.getDescription()));
+    if (http.lookingAt()) {
+      return ofProxy(status, http.group(1));
+    }
     boolean timedOut =
         status.getCode() == Status.Code.DEADLINE_EXCEEDED
             || status.getCause() instanceof ConnectTimeoutException;
@@ -226,6 +245,22 @@ final class ErrorReader {
             ? CopyFailure.lost("timed out waiting for a response")
             : CopyFailure.notSent("timed out while connecting");
     return new ParsedError(late, null, Map.of(KvException.TIMED_OUT, "true"));
+  }
+
+  /** An HTTP error page, which no node sends to a gRPC client. */
+  private static ParsedError ofProxy(Status status, String httpStatus) {
+    String text =
+        "a proxy responded with HTTP status "
+            + httpStatus
+            + (httpStatus.equals(TOO_LARGE)
+                ? ": the request exceeds its size limit, such as nginx's client_max_body_size"
+                : "");
+    CopyFailure failure = ofConnection(status.withDescription(text).withCause(null));
+    if (failure.recovery() != Recovery.NONE
+        && PERMANENT_HTTP_STATUS.matcher(httpStatus).matches()) {
+      failure = CopyFailure.refused(KvException.REFUSED_BY_PROXY, Outcome.UNKNOWN, text);
+    }
+    return new ParsedError(failure, null, Map.of(HTTP_STATUS_DETAIL, httpStatus));
   }
 
   /** The codes listed here will not change by a retry, even if no node of ours sent them. */

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.client.session.RequestId;
 
 /**
@@ -71,7 +72,7 @@ public final class KvClient implements AutoCloseable {
 
   /** A client whose blocking methods send their requests in this style. */
   KvClient(ClientConfig config, CallStyle style) {
-    this(new Engine(config, false, null), style);
+    this(new Engine(config), style);
   }
 
   KvClient(Engine engine, CallStyle style) {
@@ -83,7 +84,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Creates a client with a timeout of 10 s. It uses only these nodes, so list all members.
+   * Creates a client with a timeout of 10 s. It uses only these endpoints, so list all members, or
+   * an address that leads to all of them.
    *
    * @param endpoints each {@code host:port}, or just a port for localhost
    * @throws IllegalArgumentException if there is no endpoint, or one is malformed
@@ -105,7 +107,7 @@ public final class KvClient implements AutoCloseable {
     return builder(config).discovery(true).connect();
   }
 
-  /** Returns a builder for a client with credentials, discovery or both. */
+  /** Returns a builder for a client with credentials, discovery or a TLS server name. */
   public static Builder builder(ClientConfig config) {
     return new Builder(config);
   }
@@ -121,6 +123,7 @@ public final class KvClient implements AutoCloseable {
     private final ClientConfig config;
     private boolean discovery;
     private @Nullable Credentials credentials;
+    private @Nullable String tlsServerName;
 
     private Builder(ClientConfig config) {
       this.config = Objects.requireNonNull(config, "config");
@@ -157,6 +160,21 @@ public final class KvClient implements AutoCloseable {
     }
 
     /**
+     * Sets the name that each node's certificate must have, in place of the host that was dialed.
+     * Use it for a forwarded port, or a load balancer that the certificates do not name.
+     *
+     * @param name a host name or an IP address, without a port
+     * @throws IllegalArgumentException if it is malformed, or the configuration has no TLS
+     */
+    public Builder tlsServerName(String name) {
+      if (config.tls() == null) {
+        throw new IllegalArgumentException("a TLS server name requires TLS");
+      }
+      tlsServerName = NodeAddress.host(name);
+      return this;
+    }
+
+    /**
      * Creates the client.
      *
      * @throws IllegalArgumentException if a TLS file is unusable
@@ -166,7 +184,9 @@ public final class KvClient implements AutoCloseable {
     }
 
     KvClient connect(CallStyle style) {
-      return new KvClient(new Engine(config, discovery, credentials), style);
+      return new KvClient(
+          new Engine(config, discovery, credentials, tlsServerName, System::currentTimeMillis),
+          style);
     }
   }
 

@@ -36,6 +36,9 @@ public final class KvException extends RuntimeException {
   /** Reason: the request is larger than any node accepts. It was not sent. */
   public static final String REQUEST_TOO_LARGE = "REQUEST_TOO_LARGE";
 
+  /** Reason: a proxy responded with an HTTP error that a retry would not change, such as 413. */
+  public static final String REFUSED_BY_PROXY = "REFUSED_BY_PROXY";
+
   /** Reason: the requested index has been compacted; see {@link #oldestIndex}. */
   public static final String COMPACTED = "COMPACTED";
 

@@ -2,6 +2,9 @@ package raftkv.client;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import raftkv.client.ErrorReader.ParsedError;
 import raftkv.client.session.Questions;
@@ -13,17 +16,24 @@ import raftkv.proto.kv.v1.TxnRequest;
 import raftkv.proto.kv.v1.TxnResponse;
 
 /**
- * Asks an endpoint for the leader while another one is silent.
+ * Asks an endpoint for the leader while a request gets no response.
  *
  * <p>The question is a linearizable read, which a node holds until a leader confirms it. So the
  * response arrives as soon as there is a new leader; a status request would name the old one. A
  * user who may not read every key sends an empty transaction, which the first release lacks.
  *
- * <p>Owned by the loop.
+ * <p>A question that stalls also shows that its node does not serve, sooner than the node says so.
+ * Owned by the loop.
  */
 final class LeaderQuestions {
   /** If the node does not know by then, another one is asked. */
   private static final long TIMEOUT_NANOS = 1_000_000_000L;
+
+  /** If this much arrived meanwhile, the response may have waited behind a large one. */
+  private static final long BUSY_BYTES = 16 << 10;
+
+  /** The refusals of a node that could not complete the read. */
+  private static final Set<String> STALLS = Set.of("NO_LEADER", "NOT_READY");
 
   /** The key need not exist. */
   private static final String KEY = "who-leads";
@@ -44,42 +54,82 @@ final class LeaderQuestions {
     if (engine.login().isNeeded() || !rate.mayAsk(engine.loop().nowNanos())) {
       return;
     }
-    engine.trace("no answer so far; asking " + engine.node(endpoint) + " who leads");
+    Endpoint node = engine.node(endpoint);
+    NodeChannel connection = node.connection();
+    Token token = engine.login().token();
+    engine.trace("no answer so far; asking " + node + " who leads");
+    read(
+        connection,
+        header -> {
+          // A retired connection says nothing about the node that the endpoint reaches now.
+          if (connection == node.connection()) {
+            engine.learn(endpoint, header);
+          }
+          node.onRead(connection, true);
+        },
+        (error, stalled) -> {
+          onError(endpoint, token, error);
+          if (stalled) {
+            node.onRead(connection, false);
+          }
+        });
+  }
+
+  /** Sends the same read on any connection, and tells whether it did not stall. */
+  void test(NodeChannel connection, Consumer<Boolean> passed) {
+    read(connection, header -> passed.accept(true), (error, stalled) -> passed.accept(!stalled));
+  }
+
+  private void read(
+      NodeChannel connection,
+      Consumer<ResponseHeader> answered,
+      BiConsumer<ParsedError, Boolean> failed) {
+    long before = connection.receivedBytes();
+    Consumer<ParsedError> judge =
+        error -> {
+          String reason = error.failure().reason();
+          denied |= reason.equals(KvException.PERMISSION_DENIED);
+          boolean busy = connection.receivedBytes() - before > BUSY_BYTES;
+          failed.accept(error, !busy && (error.isTransportError() || STALLS.contains(reason)));
+        };
     if (denied || !engine.login().token().isEmpty()) {
       TxnRequest empty = TxnRequest.getDefaultInstance();
-      send(endpoint, KvServiceGrpc.getTxnMethod(), empty, TxnResponse::getHeader);
+      send(
+          connection, KvServiceGrpc.getTxnMethod(), empty, TxnResponse::getHeader, answered, judge);
     } else {
       GetRequest get = GetRequest.newBuilder().setKey(KEY).build();
-      send(endpoint, KvServiceGrpc.getGetMethod(), get, GetResponse::getHeader);
+      send(connection, KvServiceGrpc.getGetMethod(), get, GetResponse::getHeader, answered, judge);
     }
   }
 
   private <Q extends MessageLite, A> void send(
-      int endpoint, MethodDescriptor<Q, A> method, Q read, Function<A, ResponseHeader> header) {
-    Token token = engine.login().token();
+      NodeChannel connection,
+      MethodDescriptor<Q, A> method,
+      Q read,
+      Function<A, ResponseHeader> header,
+      Consumer<ResponseHeader> answered,
+      Consumer<ParsedError> failed) {
     ResponseCallback<A> callback =
         new ResponseCallback<>() {
           @Override
           public void onAnswer(A response) {
-            engine.loop().executeIfOpen(() -> engine.learn(endpoint, header.apply(response)));
+            engine.loop().executeIfOpen(() -> answered.accept(header.apply(response)));
           }
 
           @Override
           public void onFailure(ParsedError error) {
-            engine.loop().executeIfOpen(() -> onError(endpoint, token, error));
+            engine.loop().executeIfOpen(() -> failed.accept(error));
           }
         };
-    engine.node(endpoint).call(method, read, token, TIMEOUT_NANOS, callback);
+    connection.call(method, read, engine.login().token(), TIMEOUT_NANOS, callback);
   }
 
   private void onError(int endpoint, Token sent, ParsedError error) {
-    NodeChannel node = engine.node(endpoint);
-    String reason = error.failure().reason();
+    Endpoint node = engine.node(endpoint);
     engine.trace(node + " does not know who leads: " + error.failure().text());
     engine.learn(endpoint, error);
-    denied |= reason.equals(KvException.PERMISSION_DENIED);
     // The silent node will not report that the token has expired.
-    if (engine.login().renewals().renewAfter(sent, reason)) {
+    if (engine.login().renewals().renewAfter(sent, error.failure().reason())) {
       long deadlineNanos = engine.loop().nowNanos() + TIMEOUT_NANOS;
       engine.login().whenReady(node, deadlineNanos, () -> {}, failure -> {});
     }

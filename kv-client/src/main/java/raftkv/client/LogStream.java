@@ -20,19 +20,19 @@ public final class LogStream implements AutoCloseable {
   private static final int BUFFERED_MESSAGES = 2;
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
 
-  private final NodeChannel node;
+  private final Endpoint node;
   private final long afterIndex;
   private final Inbox<FollowLogResponse> inbox;
   private @Nullable ClientCall<FollowLogRequest, FollowLogResponse> call;
   private boolean started;
 
-  private LogStream(Contract contract, NodeChannel node, long afterIndex) {
+  private LogStream(Contract contract, Endpoint node, long afterIndex) {
     this.inbox = new Inbox<>(contract);
     this.node = node;
     this.afterIndex = afterIndex;
   }
 
-  static LogStream start(Engine engine, NodeChannel node, long afterIndex) {
+  static LogStream start(Engine engine, Endpoint node, long afterIndex) {
     LogStream stream = new LogStream(engine.contract(), node, afterIndex);
     var unused =
         DirectCall.start(
@@ -78,9 +78,10 @@ public final class LogStream implements AutoCloseable {
       return CompletableFuture.failedFuture(Contract.closed());
     }
     CompletableFuture<Void> ended = new CompletableFuture<>();
+    NodeChannel connection = node.connection();
     NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
     ClientCall<FollowLogRequest, FollowLogResponse> opened =
-        node.newCall(ClusterServiceGrpc.getFollowLogMethod(), CallOptions.DEFAULT, tracer);
+        connection.newCall(ClusterServiceGrpc.getFollowLogMethod(), CallOptions.DEFAULT, tracer);
     call = opened;
     opened.start(
         new ClientCall.Listener<>() {
@@ -93,7 +94,7 @@ public final class LogStream implements AutoCloseable {
           public void onClose(Status status, Metadata trailers) {
             Status error =
                 status.isOk() ? Status.UNAVAILABLE.withDescription("the stream ended") : status;
-            ended.completeExceptionally(node.errorOf(error, trailers, tracer).asException());
+            ended.completeExceptionally(connection.errorOf(error, trailers, tracer).asException());
           }
         },
         token.headers());

@@ -75,8 +75,7 @@ final class Login {
    *
    * @param first the node to try first, if this starts a login
    */
-  void whenReady(
-      NodeChannel first, long deadlineNanos, Runnable ready, Consumer<ParsedError> failed) {
+  void whenReady(Endpoint first, long deadlineNanos, Runnable ready, Consumer<ParsedError> failed) {
     LoginRound next = round;
     if (!needed || next == null) {
       ready.run();

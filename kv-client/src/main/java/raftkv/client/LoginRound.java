@@ -38,7 +38,7 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
   private final Credentials credentials;
   private final Consumer<Token> succeeded;
   private final Consumer<ParsedError> failed;
-  private final Deque<NodeChannel> untried = new ArrayDeque<>();
+  private final Deque<Endpoint> untried = new ArrayDeque<>();
   private AuthenticateRequest request = AuthenticateRequest.getDefaultInstance();
   private @Nullable ParsedError bestError;
   private @Nullable Rejection rejection;
@@ -62,7 +62,7 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
   }
 
   /** Starts a round. The previous one must have ended. */
-  void start(NodeChannel first) {
+  void start(Endpoint first) {
     bestError = null;
     Throwable unavailable = engine.contract().call(this::buildRequest);
     if (unavailable != null) {
@@ -92,9 +92,10 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
   private void tryNext() {
     long half = engine.config().timeout().toNanos() / 2;
     long timeoutNanos = Math.max(MIN_TIMEOUT_NANOS, Math.min(half, MAX_TIMEOUT_NANOS));
-    NodeChannel node = untried.remove();
+    Endpoint node = untried.remove();
     engine.trace("logging in as '" + credentials.user() + "' at " + node);
-    node.call(AuthGrpc.getAuthenticateMethod(), request, Token.NONE, timeoutNanos, this);
+    node.connection()
+        .call(AuthGrpc.getAuthenticateMethod(), request, Token.NONE, timeoutNanos, this);
   }
 
   @Override

@@ -9,18 +9,28 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
 import raftkv.client.session.CopyFailure;
 
 /**
- * The connection to one endpoint, made at the first call. gRPC sends nothing again by itself: its
- * retries are off, the transparent ones too.
+ * One connection of an {@link Endpoint}, made at the first call, and again at the first call after
+ * it was closed. gRPC sends nothing again by itself: its retries are off, the transparent ones too.
  */
 final class NodeChannel {
   private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
@@ -32,48 +42,72 @@ final class NodeChannel {
   private static final String LEASE_LIST = "etcdserverpb.Lease/LeaseLeases";
 
   /**
-   * A connection that is dead without a sign is detected after these two times together; then its
-   * requests are sent elsewhere. gRPC rounds anything below 10 s up to 10 s; servers allow a ping
-   * every 5 s.
+   * A connection that is dead without a sign is closed after these two times together, which ends
+   * the calls that cannot move, such as a backup. gRPC rounds anything below 10 s up to 10 s;
+   * servers allow a ping every 5 s.
    */
   private static final int KEEPALIVE_SECONDS = 10;
 
   private static final int KEEPALIVE_TIMEOUT_SECONDS = 3;
+
+  /** However many requests are retried, a failed attempt to connect is repeated no sooner. */
+  private static final long RECONNECT_NANOS = 50_000_000L;
 
   private final String name;
   private final ClientLoop loop;
   private final HandshakeMonitor handshakes;
   private final ManagedChannel channel;
   private @Nullable Pipeline pipeline;
-
-  /** A connection without TLS. */
-  NodeChannel(Address address, ClientLoop loop) {
-    this(address, loop, null);
-  }
+  private long receivedBytes;
+  private long reconnectNanos;
 
   /**
    * A connection that is made later.
    *
    * @param tls null for a connection without it
+   * @param serverName the name that the node's certificate must have; null for the address's host
+   * @param last the records of the host to try last
+   * @param dialed told of each record that is tried, on the loop
    */
-  NodeChannel(Address address, ClientLoop loop, @Nullable ClientTls tls) {
+  NodeChannel(
+      Address address,
+      ClientLoop loop,
+      @Nullable ClientTls tls,
+      @Nullable String serverName,
+      List<InetAddress> last,
+      Consumer<InetAddress> dialed) {
+    reconnectNanos = loop.nowNanos();
     name = address.toString();
     this.loop = loop;
     this.handshakes = new HandshakeMonitor(tls);
     NettyChannelBuilder builder =
         NodeResolver.channelTo(
-            new NodeAddress(address.host(), address.port()), NettyChannelBuilder::forTarget);
+            new NodeAddress(address.host(), address.port()), last, NettyChannelBuilder::forTarget);
+    if (serverName != null) {
+      builder.overrideAuthority(new NodeAddress(serverName, address.port()).toString());
+    }
     channel =
         (tls == null ? builder.usePlaintext() : builder.sslContext(tls.context()))
             .directExecutor()
             .disableRetry()
             .eventLoopGroup(loop.group())
-            .channelFactory(handshakes)
+            .channelFactory(() -> newSocket(dialed))
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .build();
+  }
+
+  private Channel newSocket(Consumer<InetAddress> dialed) {
+    Channel socket = handshakes.newChannel();
+    socket.pipeline().addFirst(new Traffic(dialed));
+    return socket;
+  }
+
+  /** All bytes that have arrived so far. On the loop. */
+  long receivedBytes() {
+    return receivedBytes;
   }
 
   /** Sends one message, once. Never throws. */
@@ -83,7 +117,7 @@ final class NodeChannel {
       Token token,
       long timeoutNanos,
       ResponseCallback<A> callback) {
-    ConnectionTracer tracer = new ConnectionTracer();
+    ConnectionTracer tracer = new ConnectionTracer(callback::onSent);
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(timeoutNanos, TimeUnit.NANOSECONDS);
     if (method.getFullMethodName().equals(LEASE_LIST)) {
       options = options.withMaxInboundMessageSize(MAX_LEASE_LIST_BYTES);
@@ -93,12 +127,24 @@ final class NodeChannel {
     call.request(2);
     call.sendMessage(message);
     call.halfClose();
+    if (!tracer.reachedConnection()) {
+      callback.onWaiting(() -> withdraw(call, tracer));
+    }
   }
 
-  /** A call that is not started. Skips gRPC's pause between two attempts to connect. */
+  private static void withdraw(ClientCall<?, ?> call, ConnectionTracer tracer) {
+    if (!tracer.reachedConnection()) {
+      tracer.withdrawn = true;
+      call.cancel("withdrawn while connecting", null);
+    }
+  }
+
+  /** A call that is not started. Shortens gRPC's pause between two attempts to connect. */
   <Q, A> ClientCall<Q, A> newCall(
       MethodDescriptor<Q, A> method, CallOptions options, ConnectionTracer tracer) {
-    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
+    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
+        && loop.nowNanos() - reconnectNanos >= 0) {
+      reconnectNanos = loop.nowNanos() + RECONNECT_NANOS;
       channel.resetConnectBackoff();
     }
     return channel.newCall(method, options.withStreamTracerFactory(tracer));
@@ -110,7 +156,8 @@ final class NodeChannel {
     boolean connected = tracer.reachedConnection();
     TlsDiagnosis found = connected ? null : handshakes.diagnosis();
     if (found == null) {
-      return ErrorReader.read(status, trailers, connected);
+      return ErrorReader.read(
+          tracer.withdrawn ? Status.DEADLINE_EXCEEDED : status, trailers, connected);
     }
     return new ErrorReader.ParsedError(
         CopyFailure.notSent("TLS: " + name + ": " + found.text()),
@@ -138,6 +185,18 @@ final class NodeChannel {
     channel.notifyWhenStateChanged(ConnectivityState.READY, task);
   }
 
+  /** Takes no more calls, and closes when the open ones have ended. On the loop. */
+  void retire() {
+    if (pipeline != null) {
+      pipeline.retire();
+    }
+    channel.shutdown();
+  }
+
+  boolean hasEnded() {
+    return channel.isTerminated();
+  }
+
   void close() {
     channel.shutdownNow();
   }
@@ -145,6 +204,31 @@ final class NodeChannel {
   @Override
   public String toString() {
     return name;
+  }
+
+  /** Sees where a socket connects to, and how much it receives. */
+  private final class Traffic extends ChannelDuplexHandler {
+    private final Consumer<InetAddress> dialed;
+
+    Traffic(Consumer<InetAddress> dialed) {
+      this.dialed = dialed;
+    }
+
+    @Override
+    public void connect(
+        ChannelHandlerContext context,
+        SocketAddress remote,
+        SocketAddress local,
+        ChannelPromise promise) {
+      dialed.accept(((InetSocketAddress) remote).getAddress());
+      var unused = context.connect(remote, local, promise);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      receivedBytes += ((ByteBuf) message).readableBytes();
+      context.fireChannelRead(message);
+    }
   }
 
   /** Takes the one answer of a unary call. */
@@ -182,6 +266,17 @@ final class NodeChannel {
     /** Written by the thread that picks the connection, read by the one that ends the call. */
     private volatile boolean reachedConnection;
 
+    private volatile boolean withdrawn;
+    private final Runnable reached;
+
+    ConnectionTracer() {
+      this(() -> {});
+    }
+
+    ConnectionTracer(Runnable reached) {
+      this.reached = reached;
+    }
+
     boolean reachedConnection() {
       return reachedConnection;
     }
@@ -193,6 +288,7 @@ final class NodeChannel {
         @Override
         public void streamCreated(io.grpc.Attributes transport, Metadata sent) {
           reachedConnection = true;
+          reached.run();
         }
       };
     }

@@ -38,6 +38,13 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   /** Reported in place of a later transport error, which may be just another node's closed port. */
   private ErrorReader.@Nullable ParsedError tlsError;
 
+  /** Of the newest copy. */
+  private @Nullable Endpoint target;
+
+  /** Withdraws the newest copy, if it has not reached a connection. */
+  private @Nullable Runnable withdrawal;
+
+  private int newestCopy;
   private long wakeNanos;
   private boolean sentOnce;
   private boolean ended;
@@ -98,7 +105,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (step instanceof Step.Send send) {
       send(send.copy(), send.endpoint());
     } else if (step instanceof Step.Ask ask) {
-      engine.ask(ask.endpoint());
+      engine.questions().ask(ask.endpoint());
     } else if (step instanceof Step.OpenSession open) {
       moveToNewSession(open.sessionStart());
       return;
@@ -117,6 +124,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   }
 
   void onTimer() {
+    if (target != null) {
+      target.use();
+    }
     if (hasIdentity()) {
       perform(attempts.onTimer(now()));
     } else {
@@ -129,9 +139,19 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     engine.timer().fireBy(nanos);
   }
 
-  /** A copy that waits for a login counts as in flight, and fails like one that was refused. */
+  /**
+   * A copy that waits for a login counts as in flight, and fails like one that was refused. One
+   * that waits for a connection is replaced, so that the nodes see no needless duplicate.
+   */
   private void send(int copy, int endpoint) {
     sentOnce = true;
+    newestCopy = copy;
+    target = engine.node(endpoint);
+    target.use();
+    if (withdrawal != null) {
+      withdrawal.run();
+      withdrawal = null;
+    }
     if (!engine.login().isNeeded()) {
       transmit(copy, endpoint);
       return;
@@ -160,7 +180,8 @@ final class PendingRequest<Q extends MessageLite, A, R> {
       return;
     }
     Token token = engine.login().token();
-    NodeChannel node = engine.node(endpoint);
+    NodeChannel node = engine.node(endpoint).connection();
+    attempts.setSize(bytes);
     if (engine.isTraced()) {
       engine.trace(operation.name() + " copy " + copy + " to " + node);
     }
@@ -228,6 +249,23 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     }
 
     @Override
+    public void onWaiting(Runnable withdraw) {
+      if (copy == newestCopy) {
+        withdrawal = withdraw;
+      }
+    }
+
+    @Override
+    public void onSent() {
+      if (!engine.loop().isCurrentThread()) {
+        engine.loop().executeIfOpen(this::onSent);
+      } else if (copy == newestCopy && withdrawal != null) {
+        withdrawal = null;
+        attempts.onConnected(copy, now());
+      }
+    }
+
+    @Override
     public boolean isWanted() {
       return !ended;
     }
@@ -266,6 +304,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (ended) {
       return;
     }
+    withdrawal = copy == newestCopy ? null : withdrawal;
     CopyFailure failure = error.failure();
     if (engine.isTraced()) {
       engine.trace(engine.node(endpoint) + ": " + failure.reason() + ", " + failure.text());

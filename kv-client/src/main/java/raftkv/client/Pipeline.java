@@ -6,10 +6,12 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.ArrayDeque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PipelineAnswer;
@@ -27,7 +29,11 @@ import raftkv.proto.kv.v1.PipelineResponse;
  *   orderly (has our details)       not read: as the node says   not sent
  *   broken                          unknown                      not sent
  *   the node has no pipelines       sent as unary calls          sent as unary calls
+ *   too large for a proxy           unknown                      not sent
  * </pre>
+ *
+ * <p>After the last two, all requests are unary calls. A proxy limits the sum of a stream's
+ * requests, so only a call of its own shows whether a request is too large.
  *
  * <p>A stream is authenticated by the token that opened it. After a new login it is half-closed, so
  * that it still delivers its responses, and another one takes over.
@@ -98,6 +104,7 @@ final class Pipeline {
       return;
     }
     waiting.add(request);
+    request.callback().onWaiting(() -> withdraw(request));
     // Each time: a later request may have the earlier deadline.
     deadlines.fireBy(request.deadlineNanos());
     if (!flushPlanned) {
@@ -107,6 +114,28 @@ final class Pipeline {
             flushPlanned = false;
             flush();
           });
+    }
+  }
+
+  private void withdraw(QueuedCall<?, ?> request) {
+    for (Iterator<QueuedCall<?, ?>> each = waiting.iterator(); each.hasNext(); ) {
+      if (each.next().callback() == request.callback()) {
+        each.remove();
+        request.callback().onFailure(ErrorReader.notSent(Status.DEADLINE_EXCEEDED));
+        return;
+      }
+    }
+  }
+
+  /** Fails the waiting requests as not sent. The stream ends after its last response. */
+  void retire() {
+    ErrorReader.ParsedError notSent =
+        ErrorReader.notSent(Status.UNAVAILABLE.withDescription("the connection was replaced"));
+    waiting.forEach(request -> request.callback().onFailure(notSent));
+    waiting.clear();
+    if (stream != null) {
+      stream.call.halfClose();
+      stream = null;
     }
   }
 
@@ -165,6 +194,7 @@ final class Pipeline {
         PipelineCall.Builder call = message.addCallsBuilder();
         call.setId(current.sent.put(next)).setTimeoutMs(timeoutMs(next, now));
         next.putInto(call);
+        next.callback().onSent();
       }
     }
     if (message.getCallsCount() > 0) {
@@ -311,6 +341,10 @@ final class Pipeline {
       }
       ErrorReader.ParsedError error = node.errorOf(status, trailers, tracer);
       boolean unknownMethod = status.getCode() == Status.Code.UNIMPLEMENTED && !answered;
+      if (error.isTooLargeForProxy()) {
+        unsupported = true;
+        error = ErrorReader.ParsedError.of(CopyFailure.lost(error.failure().text()));
+      }
       onStreamEnd(this, error, unknownMethod);
     }
   }

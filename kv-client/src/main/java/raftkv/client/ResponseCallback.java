@@ -9,6 +9,16 @@ interface ResponseCallback<A> {
 
   void onFailure(ErrorReader.ParsedError error);
 
+  /**
+   * The copy waits for a connection, or for room on it. Called on the client's loop.
+   *
+   * @param withdraw makes the copy fail as not sent, unless it has been sent by then
+   */
+  default void onWaiting(Runnable withdraw) {}
+
+  /** The copy was handed to a connection. Called on any thread. */
+  default void onSent() {}
+
   /** Whether the copy is still worth sending. Called on the client's loop. */
   default boolean isWanted() {
     return true;

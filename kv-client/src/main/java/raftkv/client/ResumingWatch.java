@@ -14,8 +14,8 @@ import raftkv.proto.kv.v1.WatchRequest;
 import raftkv.proto.kv.v1.WatchResponse;
 
 /**
- * Follows the changes of some keys. When a node stops, is lost, falls silent or has no leader, the
- * watch continues at the next one, as often as necessary.
+ * Follows the changes of some keys. When its stream ends, the watch continues at the next endpoint,
+ * as often as necessary. When its node no longer serves, its {@link Endpoint} moves it.
  *
  * <pre>
  *   a message                          the receiver
@@ -98,9 +98,14 @@ final class ResumingWatch {
    */
   void requestProgress(long index) {
     progressIndex = index;
+    moveTo(engine.leaders().target());
+  }
+
+  /** Replaces the open stream, if there is one, by a stream on that endpoint's connection. */
+  void moveTo(int target) {
     if (stream != null) {
       closeStream();
-      endpoint = engine.leaders().target();
+      endpoint = target;
       open();
     }
   }
@@ -141,6 +146,7 @@ final class ResumingWatch {
   private void open() {
     if (!ended) {
       long deadlineNanos = engine.loop().nowNanos() + engine.config().timeout().toNanos();
+      engine.node(endpoint).use();
       engine.login().whenReady(engine.node(endpoint), deadlineNanos, this::openStream, this::onEnd);
     }
   }
@@ -153,6 +159,7 @@ final class ResumingWatch {
     Stream next = new Stream();
     // Set before the start, because a callback may come during the start.
     stream = next;
+    next.source.add(this);
     engine.trace("Watch from " + cursor.nextIndex() + " to " + engine.node(endpoint));
     next.start();
   }
@@ -161,6 +168,7 @@ final class ResumingWatch {
     Stream open = stream;
     stream = null;
     if (open != null) {
+      open.source.remove(this);
       open.call.cancel("the client needs no more changes", null);
     }
   }
@@ -210,10 +218,6 @@ final class ResumingWatch {
     boolean isMark = message.getEventsCount() == 0 && ready == null;
     if (isMark) {
       receiver.progressed(cursor.nextIndex() - 1);
-    }
-    if (isMark && message.getHeader().getLeaderId() == 0 && engine.leaders().size() > 1) {
-      resume("it has no leader, so it gets no changes", 0);
-      return;
     }
     deliver();
   }
@@ -281,7 +285,8 @@ final class ResumingWatch {
   /** One call to one node. Brings gRPC's callbacks to the loop. */
   private final class Stream extends ClientCall.Listener<WatchResponse> {
     private final NodeChannel.ConnectionTracer tracer = new NodeChannel.ConnectionTracer();
-    private final NodeChannel node = engine.node(endpoint);
+    private final Endpoint source = engine.node(endpoint);
+    private final NodeChannel node = source.connection();
     private final Token token = engine.login().token();
     private final ClientCall<WatchRequest, WatchResponse> call =
         node.newCall(KvServiceGrpc.getWatchMethod(), CallOptions.DEFAULT, tracer);

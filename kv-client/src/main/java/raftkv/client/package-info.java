@@ -10,7 +10,8 @@
  *                              |-- SessionPool     sequence numbers for this client's writes
  *                              |-- Login           the token; one LoginRound at a time
  *                              |-- SharedTimer     one timer for the deadlines of all requests
- *                              |-- NodeChannel     one connection per endpoint, with its Pipeline
+ *                              |-- Endpoint        checks its connection, and finds a better one
+ *                              |     '-- NodeChannel  one connection, with its Pipeline
  *                              '-- ErrorReader     turns a gRPC status into a CopyFailure
  *
  *   Lock, Election --&gt; LockAttempt --&gt; Lease          kept alive in the background

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +32,14 @@ class PipelineTest {
   @BeforeEach
   void listen() throws IOException {
     socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    node = new NodeChannel(new Address("localhost", socket.getLocalPort()), loop);
+    node =
+        new NodeChannel(
+            new Address("localhost", socket.getLocalPort()),
+            loop,
+            null,
+            null,
+            List.of(),
+            record -> {});
     pipeline = new Pipeline(node, loop);
   }
 

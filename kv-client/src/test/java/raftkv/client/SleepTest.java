@@ -24,7 +24,11 @@ class SleepTest {
   private final AtomicLong offsetMillis = new AtomicLong();
   private final Engine engine =
       new Engine(
-          cluster.config(), false, null, () -> System.currentTimeMillis() + offsetMillis.get());
+          cluster.config(),
+          false,
+          null,
+          null,
+          () -> System.currentTimeMillis() + offsetMillis.get());
   private final KvClient client = new KvClient(engine, CallStyle.UNARY);
 
   @AfterEach

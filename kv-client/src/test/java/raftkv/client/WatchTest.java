@@ -141,15 +141,16 @@ class WatchTest {
     node(id).watches().get(0).end(Refusal.of(Code.UNAVAILABLE, "LEVEL_TOO_LOW").exception());
   }
 
-  /** A node without a leader gets no changes, but can still send marks. */
+  /** A node that is cut off gets no changes, but keeps its streams open. */
   @Test
-  void nodeWithoutALeaderIsLeft() {
+  void unreadyNodeIsLeftForOneThatServes() {
     Watch watch = fixture.client().watch(KeyRange.all(), WatchOptions.NOW);
-    fixture.cluster().lead(0, 2);
 
-    node(1).watches().get(0).mark(0);
+    node(2).turnUnready();
+    node(1).turnUnready();
 
-    await().until(() -> node(2).watches().size() == 1);
+    await().until(() -> node(3).watches().size() == 1);
+    assertThat(node(2).watches()).isEmpty();
     watch.close();
   }
 

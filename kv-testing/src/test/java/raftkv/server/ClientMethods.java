@@ -69,7 +69,7 @@ final class ClientMethods {
     PASSIVE(
         """
         KvClient: builder async cluster auth leases
-        Builder: discovery
+        Builder: discovery tlsServerName
         ClusterCalls: endpoints membership
         Lease: id isAlive remaining
         Lock: name key token isHeld remaining

@@ -13,6 +13,7 @@ import java.net.SocketException;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -37,9 +38,11 @@ public final class NodeResolver extends NameResolverProvider {
       new HostLookups(NodeResolver::addressesOf, System::nanoTime);
 
   private final NodeAddress address;
+  private final List<InetAddress> last;
 
-  private NodeResolver(NodeAddress address) {
+  private NodeResolver(NodeAddress address, List<InetAddress> last) {
     this.address = address;
+    this.last = last;
   }
 
   /**
@@ -47,15 +50,25 @@ public final class NodeResolver extends NameResolverProvider {
    *
    * @param forTarget makes a builder of a target, which only names this resolver
    */
-  @SuppressWarnings("deprecation") // The other way is a resolver for the whole process.
   public static <B extends ManagedChannelBuilder<B>> B channelTo(
       NodeAddress address, Function<String, B> forTarget) {
-    return forTarget.apply(SCHEME + ":///").nameResolverFactory(new NodeResolver(address));
+    return channelTo(address, List.of(), forTarget);
+  }
+
+  /**
+   * The same for a name whose records may be different nodes.
+   *
+   * @param last the records to try only after all others, in this order
+   */
+  @SuppressWarnings("deprecation") // The other way is a resolver for the whole process.
+  public static <B extends ManagedChannelBuilder<B>> B channelTo(
+      NodeAddress address, List<InetAddress> last, Function<String, B> forTarget) {
+    return forTarget.apply(SCHEME + ":///").nameResolverFactory(new NodeResolver(address, last));
   }
 
   @Override
   public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-    return new Resolution(address, args);
+    return new Resolution(address, last, args);
   }
 
   @Override
@@ -109,11 +122,13 @@ public final class NodeResolver extends NameResolverProvider {
   /** For one channel; everything but the lookup itself is in the channel's own order. */
   private static final class Resolution extends NameResolver {
     private final NodeAddress address;
+    private final List<InetAddress> last;
     private final Args args;
     private @Nullable Listener2 listener;
     private boolean asking;
 
-    Resolution(NodeAddress address, Args args) {
+    Resolution(NodeAddress address, List<InetAddress> last, Args args) {
+      this.last = last;
       this.address = address;
       this.args = args;
     }
@@ -170,7 +185,8 @@ public final class NodeResolver extends NameResolverProvider {
         return result.setAddressesOrError(StatusOr.fromStatus(failed)).build();
       }
       List<EquivalentAddressGroup> groups = new ArrayList<>();
-      for (InetAddress one : found) {
+      for (InetAddress one :
+          found.stream().sorted(Comparator.comparingInt(last::indexOf)).toList()) {
         groups.add(new EquivalentAddressGroup(new InetSocketAddress(one, address.port())));
       }
       return result.setAddressesOrError(StatusOr.fromValue(groups)).build();

@@ -8,20 +8,26 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
-/** Forwards TCP connections to a loopback port, at a rate that a test can lower. */
+/** Forwards TCP connections to loopback ports, at a rate that a test can lower. */
 public final class Link implements AutoCloseable {
   private static final int BUFFER_BYTES = 32 << 10;
 
   private final ServerSocket listener;
-  private final int target;
+  private final List<Integer> targets;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile long bytesPerSecond = Long.MAX_VALUE;
+  private int turn;
 
   /** Starts to listen on a free port. */
   public Link(int target) throws IOException {
+    this(List.of(target));
+  }
+
+  /** Starts a load balancer, which takes turns between the ports that accept a connection. */
+  public Link(List<Integer> targets) throws IOException {
     this.listener =
         new ServerSocket(Installation.freePorts(1).get(0), 50, InetAddress.getLoopbackAddress());
-    this.target = target;
+    this.targets = targets;
     inBackground(this::accept);
   }
 
@@ -45,14 +51,19 @@ public final class Link implements AutoCloseable {
   }
 
   private void connect(Socket caller) throws IOException {
-    try {
-      Socket callee = new Socket(InetAddress.getLoopbackAddress(), target);
-      sockets.addAll(List.of(caller, callee));
-      inBackground(() -> copy(caller, callee));
-      inBackground(() -> copy(callee, caller));
-    } catch (IOException refused) {
-      caller.close();
+    for (int tried = 0; tried < targets.size(); tried++) {
+      try {
+        int target = targets.get(turn++ % targets.size());
+        Socket callee = new Socket(InetAddress.getLoopbackAddress(), target);
+        sockets.addAll(List.of(caller, callee));
+        inBackground(() -> copy(caller, callee));
+        inBackground(() -> copy(callee, caller));
+        return;
+      } catch (IOException refused) {
+        // The next port may be open.
+      }
     }
+    caller.close();
   }
 
   private void copy(Socket from, Socket to) {

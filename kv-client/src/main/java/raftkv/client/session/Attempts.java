@@ -11,9 +11,11 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   state        input                        next
  *   sent         refused, can be elsewhere    send at once, as long as some endpoint is untried
+ *   sent         all say another node leads   finished: only a request that is not forwarded
  *   sent         refused, may be later        pausing
  *   sent         refused for good             finished, once other copies had time to answer
  *   sent         silent for 150 ms            ask; send again only where term or leader changed
+ *   sent         silent for 1 s               send again if its endpoint has moved since
  *   pausing      pause over                   sent
  *   any          deadline                     finished
  * </pre>
@@ -33,6 +35,15 @@ public final class Attempts {
 
   /** New sessions for one request: more would mean that servers forget faster than we can ask. */
   private static final int MAX_SESSIONS = 3;
+
+  /**
+   * A copy that a node may still be working on is not repeated sooner, unless the leader changed.
+   * Behind a proxy that picks a node for each call, an endpoint moves all the time.
+   */
+  private static final long LONG_SILENCE_NANOS = 1_000_000_000L;
+
+  /** Adds 2 s for each MB, because a second copy would slow down the first on a thin link. */
+  private static final long UPLOAD_NANOS_PER_BYTE = 2_000;
 
   private final RetryPolicy policy;
   private final LeaderMap leaders;
@@ -54,13 +65,16 @@ public final class Attempts {
   /** Sent without a pause since the last one, and pauses made. */
   private int movesInRow;
 
+  private int notLeaderInRow;
   private int pauses;
   private int sessionsOpened;
   private long wakeNanos;
   private int asked = LeaderMap.NONE;
+  private int sizeBytes;
 
-  /** With how often its endpoint had answered anything when it was sent. */
-  private record Copy(int number, int endpoint, long term, long sentNanos, long answersBefore) {}
+  /** With how often its endpoint had answered anything, and had moved, when it was sent. */
+  private record Copy(
+      int number, int endpoint, long term, long sentNanos, long answersBefore, long movesBefore) {}
 
   /** A request that has not been sent. */
   public Attempts(
@@ -100,6 +114,20 @@ public final class Attempts {
   /** The request has an identity in a new session; the old one is never used again. */
   public Step onNewSession(long nowNanos) {
     return send(target(nowNanos), nowNanos);
+  }
+
+  /** Notes the size of the request's message. */
+  public void setSize(int bytes) {
+    sizeBytes = bytes;
+  }
+
+  /** A copy that had to wait for its connection has left. Its silence begins only now. */
+  public void onConnected(int number, long nowNanos) {
+    Copy waited = newest;
+    if (waited != null && waited.number() == number) {
+      newest = copyFor(number, waited.endpoint(), waited.term(), nowNanos);
+      outstanding.set(outstanding.indexOf(waited), newest);
+    }
   }
 
   /** Whether a copy is under way, or was left without a definite answer. */
@@ -194,8 +222,7 @@ public final class Attempts {
     if (silent == null || refusal != null || nowNanos - deadlineNanos >= 0) {
       return WAIT;
     }
-    boolean inVain = nowNanos - silent.sentNanos() >= policy.silenceNanos();
-    return inVain && leadershipMovedSince(silent) ? send(leaders.leader(), nowNanos) : WAIT;
+    return leadershipMovedSince(silent, nowNanos) ? send(leaders.leader(), nowNanos) : WAIT;
   }
 
   private Step resume(long nowNanos) {
@@ -212,10 +239,14 @@ public final class Attempts {
   }
 
   private Step onSilence(Copy silent, long nowNanos) {
-    if (leadershipMovedSince(silent)) {
-      return send(leaders.leader(), nowNanos);
+    if (nowNanos - silent.sentNanos() < policy.silenceNanos()) {
+      wakeNanos = silent.sentNanos() + policy.silenceNanos();
+      return WAIT;
     }
-    if (leaders.size() == 1 || kind == RequestKind.ONCE) {
+    if (leadershipMovedSince(silent, nowNanos) || endpointMovedSince(silent, nowNanos)) {
+      return send(target(nowNanos), nowNanos);
+    }
+    if (kind == RequestKind.ONCE) {
       wakeNanos = deadlineNanos + policy.graceNanos();
       return WAIT;
     }
@@ -230,15 +261,34 @@ public final class Attempts {
   /**
    * Whether another copy makes sense although one is under way: only if another node leads than the
    * one that has it, or the same one in a new term. Otherwise the copy is as well off as any.
+   *
+   * <p>A client's first copy often goes to a follower, which forwards it. If the caller chose the
+   * id, a second copy would hide whether an earlier call had sent the write, so it waits longer.
    */
-  private boolean leadershipMovedSince(Copy copy) {
+  private boolean leadershipMovedSince(Copy copy, long nowNanos) {
     int leader = leaders.leader();
-    if (leader == LeaderMap.NONE
-        || kind == RequestKind.ONCE
-        || outstanding.size() >= policy.maxOutstandingCopies()) {
+    boolean waitsLonger = copy.term() == 0 && kind == RequestKind.WRITE_WITH_GIVEN_ID;
+    long silenceNanos = waitsLonger ? longSilenceNanos() : policy.silenceNanos();
+    if (leader == LeaderMap.NONE || !mayRepeat() || nowNanos - copy.sentNanos() < silenceNanos) {
       return false;
     }
     return leader != copy.endpoint() || (copy.term() != 0 && leaders.term() > copy.term());
+  }
+
+  /** Whether the copy may be stuck at a node, or on a connection, that a new copy would avoid. */
+  private boolean endpointMovedSince(Copy copy, long nowNanos) {
+    return mayRepeat()
+        && nowNanos - deadlineNanos < 0
+        && leaders.movesOf(copy.endpoint()) != copy.movesBefore()
+        && nowNanos - copy.sentNanos() >= longSilenceNanos() + sizeBytes * UPLOAD_NANOS_PER_BYTE;
+  }
+
+  private long longSilenceNanos() {
+    return Math.max(LONG_SILENCE_NANOS, policy.silenceNanos());
+  }
+
+  private boolean mayRepeat() {
+    return kind != RequestKind.ONCE && outstanding.size() < policy.maxOutstandingCopies();
   }
 
   /** Whether the deadline cut the copy off. What a node said earlier tells more about the cause. */
@@ -284,7 +334,8 @@ public final class Attempts {
   private Step retry(Copy failed, CopyFailure failure, long nowNanos) {
     int target = leaders.targetAfter(failed.endpoint());
     boolean elsewhere = failure.recovery() == Recovery.ELSEWHERE;
-    if (elsewhere && leaders.size() == 1 && failure.reason().equals("NOT_LEADER")) {
+    notLeaderInRow = failure.reason().equals("NOT_LEADER") ? notLeaderInRow + 1 : 0;
+    if (notLeaderInRow >= leaders.size() && leaders.isLeaderElsewhere()) {
       return finish(outcomeAfter(failure), false);
     }
     boolean inTime = nowNanos - deadlineNanos < 0;
@@ -317,12 +368,16 @@ public final class Attempts {
   }
 
   private Step send(int endpoint, long nowNanos) {
-    long answers = leaders.answersOf(endpoint);
-    Copy copy = new Copy(++copies, endpoint, leaders.term(), nowNanos, answers);
+    Copy copy = copyFor(++copies, endpoint, leaders.term(), nowNanos);
     outstanding.add(copy);
     newest = copy;
     wakeNanos = nowNanos + policy.silenceNanos();
     return new Step.Send(copy.number(), endpoint);
+  }
+
+  private Copy copyFor(int number, int endpoint, long term, long nowNanos) {
+    return new Copy(
+        number, endpoint, term, nowNanos, leaders.answersOf(endpoint), leaders.movesOf(endpoint));
   }
 
   private Step finish(Outcome outcome, boolean deadlinePassed) {

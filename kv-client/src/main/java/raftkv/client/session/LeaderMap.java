@@ -12,6 +12,8 @@ import java.util.List;
  * endpoints themselves; then an address that was configured literally; then a port that only one
  * configured endpoint has. The address itself is never connected to.
  *
+ * <p>An endpoint is not a node: behind a load balancer, the node that answers there can change.
+ *
  * <p>An endpoint that let a whole deadline pass without a word is distrusted for a while: it is no
  * leader, whoever names it so, since a follower may hear it well while its connection to this
  * client is dead and nobody has noticed. Any answer of its own ends that, and so does time.
@@ -30,6 +32,7 @@ public final class LeaderMap {
   private long term;
   private int leader = NONE;
   private int cursor;
+  private boolean isLeaderElsewhere;
 
   /** What is known of one endpoint. */
   private static final class Endpoint {
@@ -40,6 +43,9 @@ public final class LeaderMap {
 
     /** How often it has answered anything. */
     long answers;
+
+    /** How often it came to lead elsewhere: by a new connection, or to another node. */
+    long moves;
 
     boolean distrusted;
     long distrustedUntilNanos;
@@ -114,6 +120,11 @@ public final class LeaderMap {
     return leader;
   }
 
+  /** Whether the nodes name a leader that no endpoint is known to reach. */
+  boolean isLeaderElsewhere() {
+    return isLeaderElsewhere;
+  }
+
   /** The highest term heard of; 0 at first. */
   public long term() {
     return term;
@@ -143,13 +154,17 @@ public final class LeaderMap {
    */
   public boolean learn(int endpoint, Sighting said) {
     heard(endpoint);
+    Endpoint source = endpoints.get(endpoint);
     if (said.nodeId() > 0) {
-      endpoints.get(endpoint).nodeId = said.nodeId();
+      source.moves += source.nodeId != 0 && source.nodeId != said.nodeId() ? 1 : 0;
+      source.nodeId = said.nodeId();
     }
     if (said.term() < term || (said.leaderId() == 0 && said.term() == term)) {
       return false;
     }
-    int named = trusted(endpointOf(said.leaderId(), said.leaderEndpoint()));
+    int reaching = endpointOf(said.leaderId(), said.leaderEndpoint());
+    isLeaderElsewhere = said.leaderId() != 0 && reaching == NONE;
+    int named = trusted(reaching);
     boolean changed = said.term() != term || named != leader;
     term = said.term();
     leader = named;
@@ -201,6 +216,25 @@ public final class LeaderMap {
     suspect(endpoint);
     endpoints.get(endpoint).distrusted = true;
     endpoints.get(endpoint).distrustedUntilNanos = untilNanos;
+  }
+
+  /**
+   * An endpoint's connection does not serve, and a better one was found. If that belongs to another
+   * endpoint, this one is distrusted until that time.
+   */
+  public void move(int from, int to, long untilNanos) {
+    endpoints.get(from).moves++;
+    endpoints.get(to).distrusted = false;
+    if (from != to) {
+      boolean wasPreferred = leader == from || cursor == from;
+      distrust(from, untilNanos);
+      cursor = wasPreferred ? to : cursor;
+    }
+  }
+
+  /** If this has changed, a request that is sent again may fare better than an earlier copy. */
+  long movesOf(int endpoint) {
+    return endpoints.get(endpoint).moves;
   }
 
   /** Time has passed: distrust that has lasted long enough ends. */

@@ -3,7 +3,7 @@ package raftkv.client.session;
 /**
  * Retry timing, in nanoseconds, and limits.
  *
- * @param silenceNanos how long to wait for a response before asking another endpoint for the leader
+ * @param silenceNanos how long to wait for a response before asking for the leader
  * @param questionGapNanos the minimum interval between such queries
  * @param minBackoffNanos the initial backoff, after all endpoints were tried
  * @param maxBackoffNanos the maximum backoff

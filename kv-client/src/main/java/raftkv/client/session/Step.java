@@ -18,7 +18,7 @@ public sealed interface Step {
   /**
    * Ask an endpoint who leads, if {@link Questions} allows it now.
    *
-   * @param endpoint not the one that is silent
+   * @param endpoint another than the silent one, if the client has another
    */
   record Ask(int endpoint) implements Step {}
 

@@ -1,9 +1,15 @@
 package raftkv.client.fake;
 
+import com.google.protobuf.Empty;
+import com.google.protobuf.Int32Value;
 import com.google.protobuf.MessageLite;
+import io.grpc.MethodDescriptor;
 import io.grpc.Server;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -16,6 +22,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.condition.OS;
@@ -44,6 +51,8 @@ public final class FakeNode implements AutoCloseable {
   private int leaderQuestions;
   private int pipelinesRefused;
   private boolean hung;
+  private volatile boolean ready = true;
+  private final AtomicInteger healthChecks = new AtomicInteger();
   private volatile Duration delay = Duration.ZERO;
   private CompletableFuture<Void> membersGate = CompletableFuture.completedFuture(null);
   private long lag;
@@ -83,9 +92,39 @@ public final class FakeNode implements AutoCloseable {
     return this;
   }
 
-  /** Makes the node accept all calls, including those for its status, but answer none. */
+  /**
+   * Makes the node accept all calls, including those for its status, but answer only health checks.
+   */
   public synchronized void hang() {
     hung = true;
+  }
+
+  /** Makes the node report to health checks that it is not ready. It still answers other calls. */
+  public void turnUnready() {
+    ready = false;
+  }
+
+  /** The number of calls to gRPC's health service. */
+  public int healthChecks() {
+    return healthChecks.get();
+  }
+
+  private ServerServiceDefinition healthService() {
+    MethodDescriptor<Empty, Int32Value> check =
+        MethodDescriptor.newBuilder(
+                ProtoUtils.marshaller(Empty.getDefaultInstance()),
+                ProtoUtils.marshaller(Int32Value.getDefaultInstance()))
+            .setType(MethodDescriptor.MethodType.UNARY)
+            .setFullMethodName("grpc.health.v1.Health/Check")
+            .build();
+    return ServerServiceDefinition.builder("grpc.health.v1.Health")
+        .addMethod(check, ServerCalls.asyncUnaryCall((request, observer) -> onCheck(observer)))
+        .build();
+  }
+
+  private void onCheck(StreamObserver<Int32Value> observer) {
+    healthChecks.incrementAndGet();
+    new Reply<>(this, observer).answer(Int32Value.of(ready ? 1 : 2));
   }
 
   /** Makes the node answer each call for its status, members or load only after this time. */
@@ -350,6 +389,7 @@ public final class FakeNode implements AutoCloseable {
           .addService(new FakeClusterService(this))
           .addService(cluster.auth().serviceOf(this))
           .addService(FakeAuth.memberListOf(this))
+          .addService(healthService())
           .intercept(cluster.auth())
           .build()
           .start();

@@ -11,18 +11,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A proxy in front of a node that can lose all bytes of its open connections. The connections stay
- * open but nothing arrives, as when a cable is cut or a firewall drops its state.
+ * A proxy that passes connections to its nodes in turn, and can lose all bytes of its open ones.
+ * The connections stay open but nothing arrives, as when a cable is cut or a firewall drops its
+ * state.
  */
 public final class MuteProxy implements AutoCloseable {
-  private final int target;
+  private final List<FakeNode> nodes;
   private final ServerSocket server;
   private final List<Link> links = new ArrayList<>();
   private int accepted;
+  private boolean mutesNew;
 
-  /** Starts a proxy in front of the node. */
-  public MuteProxy(FakeNode node) {
-    target = node.port();
+  /** Starts a proxy in front of the nodes. */
+  public MuteProxy(FakeNode... nodes) {
+    this.nodes = List.of(nodes);
     try {
       server = new ServerSocket(0, 50, InetAddress.getByName("localhost"));
     } catch (IOException e) {
@@ -41,6 +43,16 @@ public final class MuteProxy implements AutoCloseable {
     links.forEach(link -> link.mute = true);
   }
 
+  /** Sets whether new connections are accepted but lead nowhere, as those of a frozen node do. */
+  public synchronized void muteNewConnections(boolean mutes) {
+    mutesNew = mutes;
+  }
+
+  /** The number of connections that neither end has closed. */
+  public synchronized long open() {
+    return links.stream().filter(link -> !link.client.isClosed()).count();
+  }
+
   /** The number of connections that the proxy has accepted. */
   public synchronized int accepted() {
     return accepted;
@@ -49,9 +61,11 @@ public final class MuteProxy implements AutoCloseable {
   private void acceptAll() {
     try {
       while (!server.isClosed()) {
-        Link link =
-            new Link(server.accept(), new Socket(InetAddress.getByName("localhost"), target));
+        Socket client = server.accept();
+        int target = nodes.get(accepted() % nodes.size()).port();
+        Link link = new Link(client, new Socket(InetAddress.getByName("localhost"), target));
         synchronized (this) {
+          link.mute = mutesNew;
           accepted++;
           links.add(link);
         }

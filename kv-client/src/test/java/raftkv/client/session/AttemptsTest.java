@@ -311,7 +311,7 @@ class AttemptsTest {
   }
 
   @Test
-  void singleEndpointThatDoesNotLeadEndsTheRequest() {
+  void requestEndsWhenAllEndpointsNameAnotherLeader() {
     LeaderMap one = new LeaderMap(List.of("a:1"));
     attempts =
         new Attempts(
@@ -321,8 +321,12 @@ class AttemptsTest {
             new SplittableRandom(1),
             DEADLINE);
     attempts.start(0);
+    assertThat(attempts.onFailure(1, refused("NOT_LEADER"), 1)).isEqualTo(WAIT);
+    assertThat(attempts.onTimer(10 * MILLI)).isEqualTo(new Step.Send(2, 0));
 
-    assertThat(outcome(attempts.onFailure(1, refused("NOT_LEADER"), 1)))
+    one.learn(0, new Sighting(1, 1, 2, "b:2"));
+
+    assertThat(outcome(attempts.onFailure(2, refused("NOT_LEADER"), 11 * MILLI)))
         .isEqualTo(Outcome.NOT_APPLIED);
   }
 

@@ -77,14 +77,76 @@ class SilenceTest {
   }
 
   @Test
-  void singleEndpointIsNotAskedForTheLeader() {
+  void requestIsRepeatedOnceAnotherNodeAnswersAtItsEndpoint() {
     LeaderMap one = new LeaderMap(List.of("a:1"));
     attempts =
         new Attempts(RequestKind.READ, RetryPolicy.DEFAULT, one, new SplittableRandom(1), DEADLINE);
+    one.learn(0, new Sighting(1, 1, 3, ""));
+    attempts.start(0);
+    one.learn(0, new Sighting(1, 1, 3, ""));
+    assertThat(attempts.onTimer(1_000 * MILLI)).isEqualTo(new Step.Ask(0));
+
+    one.learn(0, new Sighting(2, 1, 3, ""));
+
+    assertThat(attempts.onTimer(1_200 * MILLI)).isEqualTo(new Step.Send(2, 0));
+  }
+
+  @Test
+  void requestFollowsItsEndpointsMoveAfterASecond() {
+    leaderIs(0, 1);
     attempts.start(0);
 
+    leaders.move(0, 2, DEADLINE);
+
+    assertThat(attempts.onTimer(800 * MILLI)).isInstanceOf(Step.Ask.class);
+    assertThat(attempts.onTimer(1_000 * MILLI)).isEqualTo(new Step.Send(2, 2));
+    assertThat(attempts.onTimer(3_000 * MILLI)).isInstanceOf(Step.Ask.class);
+  }
+
+  @Test
+  void largeRequestGetsTimeForItsUpload() {
+    attempts.start(0);
+    attempts.setSize(1_000_000);
+
+    leaders.move(0, 0, DEADLINE);
+
+    assertThat(attempts.onTimer(2_800 * MILLI)).isInstanceOf(Step.Ask.class);
+    assertThat(attempts.onTimer(3_000 * MILLI)).isEqualTo(new Step.Send(2, 0));
+  }
+
+  @Test
+  void requestWithoutAnIdDoesNotFollowAMove() {
+    attempts = of(RequestKind.ONCE);
+    attempts.start(0);
+
+    leaders.move(0, 2, DEADLINE);
+
+    assertThat(attempts.onTimer(2_000 * MILLI)).isEqualTo(WAIT);
+  }
+
+  @Test
+  void connectingIsNoSilence() {
+    attempts.start(0);
+    attempts.onConnected(1, 140 * MILLI);
+    leaderIs(1, 1);
+
     assertThat(attempts.onTimer(150 * MILLI)).isEqualTo(WAIT);
-    assertThat(attempts.nextWakeNanos()).isGreaterThanOrEqualTo(DEADLINE);
+    assertThat(attempts.nextWakeNanos()).isEqualTo(290 * MILLI);
+    assertThat(attempts.onTimer(290 * MILLI)).isEqualTo(new Step.Send(2, 1));
+  }
+
+  @Test
+  void followerGetsASecondToForwardTheFirstWriteWithAGivenId() {
+    attempts = of(RequestKind.WRITE_WITH_GIVEN_ID);
+    attempts.start(0);
+    leaderIs(1, 1);
+
+    assertThat(attempts.onNews(999 * MILLI)).isEqualTo(WAIT);
+    assertThat(attempts.onNews(1_000 * MILLI)).isEqualTo(new Step.Send(2, 1));
+  }
+
+  private Attempts of(RequestKind kind) {
+    return new Attempts(kind, RetryPolicy.DEFAULT, leaders, new SplittableRandom(1), DEADLINE);
   }
 
   @Test
