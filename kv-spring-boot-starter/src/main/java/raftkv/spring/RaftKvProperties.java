@@ -37,7 +37,11 @@ record RaftKvProperties(
     @DefaultValue Config config,
     @DefaultValue Health health) {
 
-  record Tls(@Nullable String ca, @Nullable String cert, @Nullable String key) {}
+  record Tls(
+      @Nullable String ca,
+      @Nullable String cert,
+      @Nullable String key,
+      @Nullable String serverName) {}
 
   record Config(@DefaultValue("true") boolean refresh) {}
 
@@ -55,6 +59,7 @@ record RaftKvProperties(
           "raftkv.tls.ca",
           "raftkv.tls.cert",
           "raftkv.tls.key",
+          "raftkv.tls.server-name",
           "raftkv.config.refresh",
           "raftkv.health.timeout");
 
@@ -115,6 +120,7 @@ record RaftKvProperties(
     TlsConfig files = tlsFiles();
     KvClient.Builder builder =
         KvClient.builder(files == null ? plain : plain.withTls(files)).discovery(discovery);
+    setServerName(builder, files != null);
     String user = nonEmpty(username);
     String secret = nonEmpty(password);
     requireBoth("raftkv.username", user, "raftkv.password", secret);
@@ -146,7 +152,7 @@ record RaftKvProperties(
               "Grant " + user + " read access, or correct spring.config.import.";
           default ->
               failure.tlsProblem() != null
-                  ? "Check raftkv.tls.ca, raftkv.tls.cert, raftkv.tls.key and raftkv.endpoints."
+                  ? "Check raftkv.tls.ca, raftkv.tls.cert, raftkv.tls.key, raftkv.tls.server-name and raftkv.endpoints."
                   : "Check raftkv.endpoints, and that a majority of the nodes is running."
                       + " raftkv.timeout is "
                       + timeout.toMillis()
@@ -170,6 +176,21 @@ record RaftKvProperties(
       return ClientConfig.of(endpoints);
     } catch (IllegalArgumentException malformed) {
       throw invalid("raftkv.endpoints", malformed, action);
+    }
+  }
+
+  private void setServerName(KvClient.Builder builder, boolean usesTls) {
+    String name = nonEmpty(tls.serverName);
+    if (name == null) {
+      return;
+    }
+    if (!usesTls) {
+      throw missing("raftkv.tls.server-name", "raftkv.tls.ca");
+    }
+    try {
+      builder.tlsServerName(name);
+    } catch (IllegalArgumentException malformed) {
+      throw invalid("raftkv.tls.server-name", malformed, "Set it to a host name, without a port.");
     }
   }
 

@@ -77,6 +77,7 @@ final class StartupTest {
           raftkv.health.timeout=2d                | raftkv.health.timeout must be between
           raftkv.enabled=perhaps                  | raftkv.enabled
           raftkv.tls.ca=/missing/ca.crt           | raftkv.tls.ca: /missing/ca.crt is missing
+          raftkv.tls.server-name=kv               | raftkv.tls.ca is not
           raftkv.tls.key=-----BEGIN s3cret        | raftkv.tls.key contains PEM text
           spring.config.import=raftkv://u:s3cret@a | is not a key prefix
           """)
@@ -285,6 +286,11 @@ final class StartupTest {
       assertThat(report(output, arguments(cluster, cert, key))).contains("raftkv.tls.ca is not");
       assertThat(report(output, arguments(cluster, ca, cert, "raftkv.tls.key=" + node + "tls.key")))
           .contains(node + "tls.key does not match");
+      String[] otherName =
+          arguments(cluster, ca, cert, key, "raftkv.tls.server-name=other", "raftkv.timeout=500ms");
+      await()
+          .pollInSameThread()
+          .untilAsserted(() -> assertThat(report(output, otherName)).contains("valid for 'other'"));
       String otherCa = "raftkv.tls.ca=" + directory + "/other/node1/ca.crt";
       for (String wrong : List.of(otherCa, "a=b")) {
         // The client retries until its timeout, which a slow handshake may not meet at first.

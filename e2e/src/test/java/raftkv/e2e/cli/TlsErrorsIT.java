@@ -148,7 +148,16 @@ class TlsErrorsIT {
     String byAddress = "127.0.0.1:" + secured.node(1).port();
 
     assertThat(admitted().with("KV_ENDPOINTS", byAddress).fail(3, "status"))
-        .contains("is not valid for '127.0.0.1', only for localhost", "--endpoints");
+        .contains("is not valid for '127.0.0.1', only for localhost", "--tls-server-name");
+  }
+
+  @Test
+  void serverNameReplacesTheHost() {
+    String byAddress = "127.0.0.1:" + secured.node(1).port();
+
+    admitted().with("KV_ENDPOINTS", byAddress).run("status --tls-server-name localhost");
+    assertThat(admitted().with("KV_TLS_SERVER_NAME", "other").fail(3, "status"))
+        .contains("is not valid for 'other', only for localhost");
   }
 
   /** A real node does not start with an expired certificate. */

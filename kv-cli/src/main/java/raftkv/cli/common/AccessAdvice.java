@@ -45,7 +45,8 @@ public final class AccessAdvice {
       case SERVER_USES_PLAINTEXT -> "omit the --tls options, and unset KV_TLS_CA";
       case SERVER_REQUIRES_TLS -> "pass the nodes' CA certificate with --tls-ca or KV_TLS_CA";
       case UNKNOWN_CA -> "pass the certificate of that CA with --tls-ca";
-      case WRONG_HOST_NAME -> "use a listed name in --endpoints, or reissue the node's certificate";
+      case WRONG_HOST_NAME ->
+          "use a listed name in --endpoints or --tls-server-name, or reissue the node's certificate";
       case SERVER_CERTIFICATE_EXPIRED ->
           "renew the node's certificate or its CA, or check the clocks";
       case CLIENT_CERTIFICATE_MISSING -> "pass a certificate with --tls-cert and --tls-key";

@@ -40,6 +40,15 @@ final class AccessOptions {
   private @Nullable Path tlsKey;
 
   @Option(
+      names = "--tls-server-name",
+      paramLabel = "NAME",
+      scope = ScopeType.INHERIT,
+      description =
+          "Expect this name in the nodes' certificates, instead of the endpoint's host. Default:"
+              + " KV_TLS_SERVER_NAME.")
+  private @Nullable String tlsServerName;
+
+  @Option(
       names = "--user",
       paramLabel = "NAME",
       scope = ScopeType.INHERIT,
@@ -60,6 +69,10 @@ final class AccessOptions {
     tlsCa = tlsCa == null ? file(environment, "KV_TLS_CA") : tlsCa;
     tlsCert = tlsCert == null ? file(environment, "KV_TLS_CERT") : tlsCert;
     tlsKey = tlsKey == null ? file(environment, "KV_TLS_KEY") : tlsKey;
+    if (tlsServerName == null) {
+      String inherited = environment.getOrDefault("KV_TLS_SERVER_NAME", "").strip();
+      tlsServerName = inherited.isEmpty() ? null : inherited;
+    }
     user = user == null ? environment.getOrDefault("KV_USER", "").strip() : user;
     // Whatever the password's source: the nodes would write the whole name to their audit log.
     if (user.replace("\\:", "").contains(":")) {
@@ -82,6 +95,7 @@ final class AccessOptions {
     put(environment, "KV_TLS_CA", tlsCa);
     put(environment, "KV_TLS_CERT", tlsCert);
     put(environment, "KV_TLS_KEY", tlsKey);
+    put(environment, "KV_TLS_SERVER_NAME", tlsServerName);
     put(environment, "KV_USER", user);
     put(environment, "KV_PASSWORD_FILE", passwordFile);
   }
@@ -94,6 +108,10 @@ final class AccessOptions {
 
   boolean usesTls() {
     return tlsCa != null;
+  }
+
+  @Nullable String tlsServerName() {
+    return tlsServerName;
   }
 
   Clients.@Nullable User user() {
@@ -134,6 +152,9 @@ final class AccessOptions {
     }
     if (tlsCert != null || tlsKey != null) {
       throw new UsageError("--tls-cert and --tls-key require --tls-ca, the nodes' CA certificate");
+    }
+    if (tlsServerName != null) {
+      throw new UsageError("--tls-server-name requires --tls-ca, the nodes' CA certificate");
     }
     return config;
   }

@@ -32,14 +32,22 @@ public final class Clients implements AutoCloseable {
   /** Who logs in. Without a file, the password comes from a variable or a prompt. */
   record User(String name, @Nullable Path passwordFile) {}
 
-  private record Key(ClientConfig config, boolean discovers, @Nullable User user) {}
+  private record Key(
+      ClientConfig config, boolean discovers, @Nullable String serverName, @Nullable User user) {}
 
   public KvClient get(
-      ClientConfig config, boolean discovers, @Nullable User user, Terminal terminal) {
+      ClientConfig config,
+      boolean discovers,
+      @Nullable String serverName,
+      @Nullable User user,
+      Terminal terminal) {
     return clients.computeIfAbsent(
-        new Key(config, discovers, user),
+        new Key(config, discovers, serverName, user),
         key -> {
           KvClient.Builder builder = KvClient.builder(config).discovery(discovers);
+          if (serverName != null) {
+            builder.tlsServerName(serverName);
+          }
           if (user != null) {
             builder.credentials(user.name, passwordOf(user, terminal));
           }

@@ -53,6 +53,7 @@ public final class RootCommand implements Callable<Integer> {
           "--tls-ca",
           "--tls-cert",
           "--tls-key",
+          "--tls-server-name",
           "--user",
           "--password-file");
 
@@ -361,7 +362,7 @@ public final class RootCommand implements Callable<Integer> {
         configOf(nodes).withTimeout(timeoutOr(defaultTimeout)).withAsyncStyle(style);
     try {
       config = access.secure(verbose ? config.withTrace(this::trace) : config);
-      return clients.get(config, discovers, access.user(), terminal);
+      return clients.get(config, discovers, access.tlsServerName(), access.user(), terminal);
     } catch (IllegalArgumentException unusable) {
       throw new UsageError(String.valueOf(unusable.getMessage()));
     }

@@ -54,12 +54,20 @@ record TestCluster(int nodes, List<String> keys) implements ContextCustomizer {
     }
     Map<String, Object> connection =
         Map.of(
-            "raftkv.endpoints", String.join(",", cluster.endpoints()),
-            "raftkv.username", "",
-            "raftkv.password", "",
-            "raftkv.tls.ca", "",
-            "raftkv.tls.cert", "",
-            "raftkv.tls.key", "");
+            "raftkv.endpoints",
+            String.join(",", cluster.endpoints()),
+            "raftkv.username",
+            "",
+            "raftkv.password",
+            "",
+            "raftkv.tls.ca",
+            "",
+            "raftkv.tls.cert",
+            "",
+            "raftkv.tls.key",
+            "",
+            "raftkv.tls.server-name",
+            "");
     context.getEnvironment().getPropertySources().addFirst(new MapPropertySource(NAME, connection));
   }
 
