@@ -22,6 +22,7 @@ import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
 import raftkv.client.ClusterCalls;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
+import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.StatusResponse;
 
 /** Shows how far an upgrade is, and ends it. */
@@ -63,12 +64,20 @@ final class UpgradeCommand implements Subcommand {
     RemainingTime time = new RemainingTime(whole);
     String held = action == null ? "" : finish(cluster);
     ClusterView view = ClusterView.ask(cluster, time.atMost(whole));
-    while (action != null && held.isEmpty() && !holding(view).isEmpty() && !time.isOver()) {
+    String holding = holding(view, cluster, time.atMost(whole));
+    while (action != null && held.isEmpty() && !holding.isEmpty() && !time.isOver()) {
       LockSupport.parkNanos(PAUSE_NANOS);
       view = ClusterView.ask(cluster, time.atMost(whole));
+      holding = holding(view, cluster, time.atMost(whole));
     }
     new FailureReporter(shared).reportTlsFailure("upgrade", view);
-    return print(shared, view);
+    if (view.failures().isEmpty()) {
+      List<String> missing = view.missingMembers(cluster, time.atMost(whole));
+      if (!missing.isEmpty()) {
+        shared.note("not among the endpoints: " + String.join(", ", missing));
+      }
+    }
+    return print(shared, view, holding);
   }
 
   private static String finish(ClusterCalls cluster) {
@@ -77,18 +86,35 @@ final class UpgradeCommand implements Subcommand {
   }
 
   /** What the leader waits for before it raises the level. */
-  private static String holding(ClusterView view) {
+  private static String holding(ClusterView view, ClusterCalls cluster, Duration timeout) {
     if (view.leaderElsewhere() != 0) {
-      return "node "
-          + view.leaderElsewhere()
-          + " leads, but is not among the endpoints: use --discover";
+      return isUpgraded(view, cluster, timeout)
+          ? ""
+          : "only node "
+              + view.leaderElsewhere()
+              + " can tell, which leads but is not among the endpoints: use --discover";
     }
     int leader = view.leader();
     StatusResponse status = leader < 0 ? null : view.statuses().get(leader);
     return status == null ? "no leader answers" : status.getLevelHeldBack();
   }
 
-  private static int print(RootCommand shared, ClusterView view) {
+  /** Whether a follower runs the leader's version, and is at the newest level that it knows. */
+  private static boolean isUpgraded(ClusterView view, ClusterCalls cluster, Duration timeout) {
+    int best = view.bestInformed();
+    StatusResponse follower = best < 0 ? null : view.statuses().get(best);
+    if (follower == null || follower.getLevel() != follower.getNewestLevel()) {
+      return false;
+    }
+    HealthResponse health = Futures.orNull(cluster.health(best, timeout));
+    return health != null
+        && health.getMembersList().stream()
+            .anyMatch(
+                member ->
+                    member.getIsLeader() && member.getVersion().equals(follower.getVersion()));
+  }
+
+  private static int print(RootCommand shared, ClusterView view, String held) {
     Table table = new Table("NODE", "ENDPOINT", "VERSION", "FORMAT");
     List<Json> nodes = new ArrayList<>();
     boolean complete = true;
@@ -114,8 +140,8 @@ final class UpgradeCommand implements Subcommand {
               .with("version", status.getVersion())
               .with("level", status.getLevel()));
     }
-    String held = holding(view);
-    String end = held.isEmpty() ? "nothing holds the newest format back" : "held back: " + held;
+    String verdict = view.leaderElsewhere() == 0 ? "held back: " : "may be held back: ";
+    String end = held.isEmpty() ? "nothing holds the newest format back" : verdict + held;
     new ResultPrinter(shared)
         .printVerbatim(
             table + "\n" + Escapes.visible(end),

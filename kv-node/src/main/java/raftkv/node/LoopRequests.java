@@ -71,7 +71,7 @@ final class LoopRequests implements Requests {
 
   @Override
   public void transfer(TransferRequest request, Consumer<Outcome<NodeId>> answer) {
-    inbox.submit(SMALL_BYTES, answer, () -> routers.transfers.begin(request, answer));
+    inbox.submit(SMALL_BYTES, answer, () -> members.transfer(request, answer));
   }
 
   @Override

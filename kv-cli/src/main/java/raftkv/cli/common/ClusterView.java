@@ -239,6 +239,17 @@ public record ClusterView(
         && members.getMembersList().stream().allMatch(member -> hasStatusOf(member.getNodeId()));
   }
 
+  /** Names the members that no endpoint has responded for, as in "node 2 at kv2:9001". */
+  public List<String> missingMembers(ClusterCalls cluster, Duration timeout) {
+    MembersResponse members = members(cluster, timeout);
+    return members == null
+        ? List.of()
+        : members.getMembersList().stream()
+            .filter(member -> !hasStatusOf(member.getNodeId()))
+            .map(member -> "node " + member.getNodeId() + " at " + member.getEndpoint())
+            .toList();
+  }
+
   public boolean hasStatusOf(int nodeId) {
     return statuses.stream()
         .anyMatch(status -> status != null && status.getHeader().getNodeId() == nodeId);

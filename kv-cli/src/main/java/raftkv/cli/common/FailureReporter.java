@@ -169,7 +169,8 @@ public final class FailureReporter {
     return switch (failure.reason()) {
       case CopyFailure.NOT_CONNECTED ->
           "start the nodes (bin/kv-cluster), or check --endpoints or --port";
-      case "NOT_LEADER" -> "add the leader to --endpoints, use --discover, or omit --leader-only";
+      case "NOT_LEADER" ->
+          "this request needs the leader itself: add it to --endpoints, or use --discover";
       case "NO_LEADER" -> "a quorum of the nodes must be running; see 'kv-cli status'";
       case KvException.LEVEL_TOO_LOW ->
           "upgrade all nodes, then wait a few minutes or run 'kv-cli upgrade finish'";
@@ -182,6 +183,8 @@ public final class FailureReporter {
           "delete fewer keys at a time by using longer prefixes, or omit --client-id";
       case "NOT_READY" -> ifNotReady(detail(failure, "waits_for"));
       case KvException.MEMBERS_CHANGED -> "check 'kv-cli member list', then decide again";
+      case KvException.REFUSED_BY_PROXY ->
+          "check the proxy's settings, or connect to a node directly";
       case "OVERLOADED" -> "retry later";
       case "SEQ_NUM_REUSED" -> "another request used this number: use the next --seq";
       case "CANCELLED_BY_CLIENT" -> "this number was cancelled: use the next --seq";

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.ClusterView;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.FileError;
@@ -39,8 +40,8 @@ import raftkv.proto.kv.v1.StatusResponse;
     description = "Save all nodes' status, metrics and logs in a zip file.",
     footer = {
       "",
-      "No key, value or secret is in it. Nodes that do not answer are named in it.",
-      "Exit codes: 0 all nodes answered; 3 some did not. Default of --timeout: 10s.",
+      "No key, value or secret is in it. Members that are missing from it are named.",
+      "Exit codes: 0 all endpoints answered; 3 some did not. Default of --timeout: 10s.",
     })
 public final class DiagnoseCommand implements Subcommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
@@ -65,6 +66,7 @@ public final class DiagnoseCommand implements Subcommand {
     for (int i = 0; i < cluster.endpoints().size(); i++) {
       nodes.add(texts(cluster, i, timeout));
     }
+    List<String> missing = missingMembers(cluster, timeout);
     int silent = 0;
     var ownerOnly = OperatingSystem.privateFile();
     try (ZipOutputStream zip =
@@ -81,13 +83,35 @@ public final class DiagnoseCommand implements Subcommand {
         }
         write(zip, endpoint.replace(':', '_'), texts);
       }
+      if (!missing.isEmpty()) {
+        write(zip, "cluster", Map.of("missing-nodes.txt", String.join("\n", missing) + "\n"));
+      }
     } catch (FileAlreadyExistsException e) {
       throw new UsageError(target + " exists already");
     } catch (IOException e) {
       throw new UsageError("the zip file cannot be written: " + FileError.describe(e));
     }
-    new ResultPrinter(shared).print("wrote " + target, new Json().with("file", target.toString()));
+    print(shared, target, missing);
     return silent == 0 ? ExitCode.DONE : ExitCode.UNAVAILABLE;
+  }
+
+  /** A caller that may not ask is told so for each endpoint. */
+  private static List<String> missingMembers(ClusterCalls cluster, Duration timeout) {
+    try {
+      return ClusterView.ask(cluster, timeout).missingMembers(cluster, timeout);
+    } catch (KvException denied) {
+      return List.of();
+    }
+  }
+
+  private static void print(RootCommand shared, Path target, List<String> missing) {
+    if (!missing.isEmpty()) {
+      shared.note(
+          "the file lacks "
+              + String.join(", ", missing)
+              + "; use --discover, or run diagnose for each node that is reachable");
+    }
+    new ResultPrinter(shared).print("wrote " + target, new Json().with("file", target.toString()));
   }
 
   private static CompletableFuture<Map<String, String>> texts(

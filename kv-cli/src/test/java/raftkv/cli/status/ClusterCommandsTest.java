@@ -302,7 +302,13 @@ class ClusterCommandsTest {
       zip.stream().map(entry -> entry.getName().replaceAll(".*/", "")).forEach(names::add);
     }
     assertThat(names)
-        .containsExactly("status.txt", "threads.txt", "status.txt", "threads.txt", "no-answer.txt");
+        .containsExactly(
+            "status.txt",
+            "threads.txt",
+            "status.txt",
+            "threads.txt",
+            "no-answer.txt",
+            "missing-nodes.txt");
     if (!OS.WINDOWS.isCurrentOs()) {
       assertThat(Files.getPosixFilePermissions(Path.of(file)))
           .isEqualTo(PosixFilePermissions.fromString("rw-------"));

@@ -26,6 +26,7 @@ final class MemberCodec {
   private static final int REPLACE = 5;
   private static final int UPDATE = 6;
   private static final int PROMOTE = 7;
+  private static final int TRANSFER = 8;
 
   /** With this limit on each of its texts, a list of 255 members fits the transport's limit. */
   private static final int MEMBER_TEXT_BYTES = 300;
@@ -88,6 +89,11 @@ final class MemberCodec {
       out.flag(join.replica()).flag(join.replace());
       out.number(join.incarnation().high()).number(join.incarnation().low());
       out.number(join.heapBytes());
+    } else if (operation instanceof Operation.Transfer transfer) {
+      out.oneByte(TRANSFER).flag(transfer.target() != null);
+      if (transfer.target() != null) {
+        out.node(transfer.target());
+      }
     } else {
       out.oneByte(LIST);
     }
@@ -115,6 +121,7 @@ final class MemberCodec {
     int kind = in.oneByte();
     return switch (kind) {
       case LIST -> new Operation.ListMembers();
+      case TRANSFER -> new Operation.Transfer(in.flag() ? in.node() : null);
       case JOIN ->
           new Operation.Join(
               in.node(),

@@ -14,6 +14,7 @@ import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
+import raftkv.node.contract.TransferRequest;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.SnapshotSending;
 import raftkv.node.turn.Inbox;
@@ -34,6 +35,7 @@ public final class Members {
   private final Consumer<NodeFailure> failures;
   private final MemberReport report;
   private final MemberRouter router;
+  private final TransferRouter transfers;
   private final Joiner joiner;
   private final Suspension suspension;
   private final ForeignDataCheck foreignData;
@@ -54,6 +56,7 @@ public final class Members {
     this.updates = new ConfigurationUpdates(context, ports.transport());
     this.report = new MemberReport(context.self(), ports.transport(), snapshots, planner);
     this.router = new MemberRouter(context, ports.transport(), routers.reads, planner, report);
+    this.transfers = new TransferRouter(context, ports.transport(), routers.transfers, report);
     this.joiner = new Joiner(context, ports);
     this.suspension = new Suspension(context, inbox, joiner);
     this.foreignData = new ForeignDataCheck(context, ports.transport());
@@ -86,6 +89,10 @@ public final class Members {
     router.begin(new MemberCall(change, request.deadlineNanos(), false, answer));
   }
 
+  public void transfer(TransferRequest request, Consumer<Outcome<NodeId>> answer) {
+    transfers.begin(request, answer);
+  }
+
   public void list(long deadlineNanos, Consumer<Outcome<MemberList>> answer) {
     Consumer<Outcome<MemberResult>> listed =
         outcome ->
@@ -105,6 +112,8 @@ public final class Members {
       reply.accept(Outcome.refused(MemberRefusals.unreadable()));
     } else if (!context.members().isMember(from)) {
       answer.accept(Outcome.refused(Refusal.notReady("node " + from + " is not a member")));
+    } else if (request.operation() instanceof Operation.Transfer transfer) {
+      transfers.onForwarded(new TransferRequest(transfer.target(), deadlineOf(request)), reply);
     } else {
       router.begin(new MemberCall(request.operation(), deadlineOf(request), true, reply));
     }

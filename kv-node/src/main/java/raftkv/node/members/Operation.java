@@ -1,16 +1,20 @@
 package raftkv.node.members;
 
+import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.MemberRequest;
 import raftkv.raft.Incarnation;
 import raftkv.raft.NodeId;
 
-/** A membership request that only the leader can serve. */
+/** A request that only the leader can serve. */
 sealed interface Operation {
   /** Requests the leader's view. */
   record ListMembers() implements Operation {}
 
   /** An operator's {@link MemberRequest}. */
   record Change(MemberRequest.Change change, long expectedIndex) implements Operation {}
+
+  /** An operator's request for another leader; {@link TransferRouter} serves it. */
+  record Transfer(@Nullable NodeId target) implements Operation {}
 
   /**
    * A node's request to become a member (safety rule 13.15).

@@ -153,25 +153,22 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     long deadline = Call.answerBy(requests.nowNanos());
     int target = request.getTargetId();
     if (target == 0) {
-      transfer(call, new TransferRequest(null, deadline));
+      transfer(call, new TransferRequest(null, deadline, true));
     } else if (!MemberFields.isNodeId(target)) {
       call.fail(unknownTarget());
     } else {
       requests.status(
           status -> {
-            if (isKnownNonMember(new NodeId(target), status)) {
+            NodeId node = new NodeId(target);
+            boolean listed = status.members().stream().anyMatch(each -> each.node().equals(node));
+            // Only the leader knows that it is no member: another node's list may be out of date.
+            if (!listed && status.raft().role() == NodeView.RoleName.LEADER) {
               call.fail(unknownTarget());
             } else {
-              transfer(call, new TransferRequest(new NodeId(target), deadline));
+              transfer(call, new TransferRequest(node, deadline, listed));
             }
           });
     }
-  }
-
-  /** Only the leader knows: another node's list may be out of date. */
-  private static boolean isKnownNonMember(NodeId node, NodeStatus status) {
-    return status.raft().role() == NodeView.RoleName.LEADER
-        && status.members().stream().noneMatch(member -> member.node().equals(node));
   }
 
   private StatusRuntimeException unknownTarget() {

@@ -62,6 +62,7 @@ record StatusMessages(ApiServer.Node node) {
         .setKeyCount(machine.keyCount())
         .setSessionCount(machine.sessionCount())
         .setLevel(machine.level())
+        .setNewestLevel(machine.newestLevel())
         .setAuthEnabled(machine.auth().isEnabled())
         .setLevelHeldBack(status.levelHeldBack())
         .setDataQuotaBytes(machine.onlineLimits().values().getOrDefault(Limit.DATA_BYTES, 0L))
