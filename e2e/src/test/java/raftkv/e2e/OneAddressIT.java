@@ -157,7 +157,9 @@ class OneAddressIT {
     List<Long> indexes = new ArrayList<>();
     while (indexes.size() < count) {
       WatchBatch batch = Objects.requireNonNull(watch.next(PATIENCE), "a change is missing");
-      batch.events().forEach(event -> indexes.add(Objects.requireNonNull(event.entry()).modIndex()));
+      batch
+          .events()
+          .forEach(event -> indexes.add(Objects.requireNonNull(event.entry()).modIndex()));
     }
     return indexes;
   }

@@ -110,7 +110,7 @@ public final class Node {
             tokenKeys,
             tokenExpiries,
             tokenFile::write,
-            from.settings.requests().watches().crossesGaps() ? deletesFile(platform, host) : null,
+            deletesFile(platform, host),
             failure -> fail(platform, host, failure));
     this.runtime = assembly.assemble(found, ports, platform.random());
     this.layer = from.layer(host, observed.requests(runtime.requests()), machine, values);

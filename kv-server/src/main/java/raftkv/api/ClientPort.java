@@ -78,7 +78,9 @@ public final class ClientPort implements ClientListener {
     return !facts.isClientPortClosed();
   }
 
-  /** Closes the port for good, and ends its streams. Other calls go on. Blocks until it is closed. */
+  /**
+   * Closes the port for good, and ends its streams. Other calls go on. Blocks until it is closed.
+   */
   public synchronized void stop() {
     isStopped = true;
     update();

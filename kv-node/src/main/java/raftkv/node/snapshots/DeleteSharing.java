@@ -29,7 +29,7 @@ public final class DeleteSharing {
 
   private final NodeContext context;
   private final NodePorts ports;
-  private final @Nullable AdvisoryStore file;
+  private final AdvisoryStore file;
 
   /** Each node's latest table, this one's too, for the state that a snapshot will bring. */
   private final Map<NodeId, Bytes> tables = new TreeMap<>();
@@ -39,7 +39,7 @@ public final class DeleteSharing {
     this.context = context;
     this.ports = ports;
     this.file = ports.deletesFile();
-    Bytes stored = file == null || ports.machine().limitBook() == null ? null : file.read();
+    Bytes stored = ports.machine().limitBook() == null ? null : file.read();
     if (stored != null && stored.length() > CLUSTER_ID_BYTES) {
       Bytes table = stored.from(CLUSTER_ID_BYTES);
       if (stored.equals(withClusterId(table))) {
@@ -52,7 +52,7 @@ public final class DeleteSharing {
   /** Writes the file. The write precedes that of any checkpoint which is saved after this call. */
   void store() {
     Bytes table = ownTable();
-    if (file != null && table != null && !table.equals(tables.put(context.self(), table))) {
+    if (table != null && !table.equals(tables.put(context.self(), table))) {
       file.write(withClusterId(table));
     }
   }
@@ -89,7 +89,7 @@ public final class DeleteSharing {
   }
 
   private @Nullable Bytes ownTable() {
-    LimitBook book = file == null || context.loadsState() ? null : ports.machine().limitBook();
+    LimitBook book = context.loadsState() ? null : ports.machine().limitBook();
     return book == null ? null : book.droppedDeletes();
   }
 

@@ -1,7 +1,6 @@
 package raftkv.node.turn;
 
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeFailure;
 import raftkv.ports.AdvisoryStore;
 import raftkv.ports.FenceStore;
@@ -19,7 +18,7 @@ import raftkv.raft.Bytes;
  * @param machine the state machine, restored from the node's newest snapshot, or empty
  * @param valueCacheBytes the heap for values that are also on disk
  * @param tokenFile stores the encoded expiries in the background
- * @param deletesFile for the table of dropped deletes; null to neither store nor send it
+ * @param deletesFile for the table of dropped deletes
  * @param failures called once, on any thread, when the node cannot continue; must end the process
  */
 public record NodePorts(
@@ -33,5 +32,5 @@ public record NodePorts(
     TokenKeySource tokenKeys,
     TokenExpiries tokenExpiries,
     Consumer<Bytes> tokenFile,
-    @Nullable AdvisoryStore deletesFile,
+    AdvisoryStore deletesFile,
     Consumer<NodeFailure> failures) {}

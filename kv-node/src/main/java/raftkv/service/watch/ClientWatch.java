@@ -140,9 +140,9 @@ public final class ClientWatch {
     }
     long next = registry.machine.appliedIndex() + 1;
     long from = present == null ? request.from() : present.index();
-    boolean crossesGaps = registry.limits.crossesGaps();
     Watch opened =
-        registry.watches.open(request.selection(), from, crossesGaps, () -> stream.onDue(this));
+        registry.watches.open(
+            request.selection(), from, /* crossesGaps= */ true, () -> stream.onDue(this));
     cursor = opened;
     startsInGap = opened.isProving();
     if (request.withProgress()) {

@@ -11,17 +11,15 @@ import raftkv.state.watch.Quota;
  * @param messageBytes the size at which events continue in another message
  * @param stepsPerTurn the {@link Quota} for matching, for catching up and for sending, each
  * @param progressNanos the interval between progress notifications of a quiet watch
- * @param crossesGaps whether watches outlive the history if they missed nothing (ADR 103). Only the
- *     simulator turns it off
  */
 public record WatchLimits(
-    long nodeBytes, long messageBytes, long stepsPerTurn, long progressNanos, boolean crossesGaps) {
+    long nodeBytes, long messageBytes, long stepsPerTurn, long progressNanos) {
   /** A watch with its index node, timer and a full backlog, without its keys. */
   private static final long WATCH_BYTES = 1_024;
 
   /** The defaults: about 64,000 watches in a heap of 512 MiB, and 1 MiB or 256 messages a turn. */
   public static WatchLimits forHeap(long heapBytes) {
-    return new WatchLimits(MemoryPlan.watches(heapBytes), 1 << 20, 16_384, 5_000_000_000L, true);
+    return new WatchLimits(MemoryPlan.watches(heapBytes), 1 << 20, 16_384, 5_000_000_000L);
   }
 
   long streamBytes() {

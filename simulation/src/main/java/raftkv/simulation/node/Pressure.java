@@ -92,7 +92,7 @@ public record Pressure(
   }
 
   private static WatchLimits watches(long messageBytes, long stepsPerTurn) {
-    return new WatchLimits(1 << 20, messageBytes, stepsPerTurn, Timeline.SECOND, true);
+    return new WatchLimits(1 << 20, messageBytes, stepsPerTurn, Timeline.SECOND);
   }
 
   private static long powerOfTwo(RandomGenerator random, int minExponent, int maxExponent) {
