@@ -2,12 +2,13 @@
 # Gets the systems that this one is measured against, and says their versions. Nothing is installed;
 # everything is put below bench/target and bench/peers/*/target, and found there the next time.
 #
-#   bench/peers.sh [NAME...]        etcd, etcdctl, zookeeper, rheakv; default: all but etcdctl
+#   bench/peers.sh [NAME...]        etcd, etcdctl, go-client, zookeeper, rheakv; default: etcd, zookeeper, rheakv
 #
 #   ETCD_BIN, ETCDCTL_BIN   binaries of etcd to take; otherwise the newest of Debian's suites is unpacked
 #              (apt-get, dpkg-deb), or elsewhere the newest that apt offers, whatever its priority
 #
-# ZooKeeper and RheaKV come by Maven, with the profile `peers`.
+# ZooKeeper and RheaKV come by Maven, with the profile `peers`. go-client is bench/cloud/clients.go,
+# which is checked and built with the Go and the etcd library of Debian's newest suite.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -53,6 +54,35 @@ get_etcd() {
   rm -rf "$peers_home/$2"_*.deb "$peers_home/apt"
 }
 
+# Unpacks Go, and the sources of etcd's client with all that they import.
+get_go() {
+  local packages package
+  find_suites
+  # With an empty status, apt also lists what this machine has installed.
+  packages=$(apt-get "${apt_options[@]}" -o Dir::State::status=/dev/null -s --no-install-recommends \
+    install golang-go golang-etcd-server-dev | awk '$1 == "Inst" && $2 ~ /^golang-/ {print $2}')
+  mkdir -p "$peers_home/apt/go"
+  # shellcheck disable=SC2086 # a list
+  (cd "$peers_home/apt/go" && apt-get -qq "${apt_options[@]}" download $packages >&2) || die "Go was not downloaded"
+  for package in "$peers_home"/apt/go/*.deb; do dpkg-deb -x "$package" "$peers_home/apt/go/root"; done
+  mv "$peers_home/apt/go/root" "$peers_home/go"
+  rm -rf "$peers_home/apt"
+}
+
+build_go_client() (
+  [ -d "$peers_home/go" ] || get_go
+  export GOROOT=$peers_home/go/usr/lib/go GOPATH=$peers_home/go/usr/share/gocode GOCACHE=$peers_home/go/cache
+  export GO111MODULE=off GOPROXY=off GOTOOLCHAIN=local CGO_ENABLED=0 PATH=$GOROOT/bin:$PATH
+  # Imports with /v3 resolve only in a directory of GOPATH that has a go.mod.
+  mkdir -p "$GOPATH/src/clients"
+  cd "$GOPATH/src/clients"
+  echo 'module clients' >go.mod
+  cp "$home/bench/cloud/clients.go" .
+  gofmt clients.go | diff clients.go - >&2
+  go vet
+  go build -o "$peers_home/go-client"
+)
+
 get_by_maven() {
   if [ -d "$(peer_libraries "$1")" ]; then return; fi
   command -v mvn >/dev/null || die "no mvn found to get $1 with"
@@ -66,6 +96,7 @@ for peer; do
   case $peer in
     etcd) get_etcd etcd etcd-server ETCD_BIN ;;
     etcdctl) get_etcd etcdctl etcd-client ETCDCTL_BIN ;;
+    go-client) build_go_client ;;
     zookeeper | rheakv) get_by_maven "$peer" ;;
     *) die "no such peer: $peer; see --help" ;;
   esac

@@ -55,6 +55,7 @@ system_version() {
     raftkv | echo) source_version ;;
     etcd) "$(etcd_binary)" --version | sed -n 's/^etcd Version: //p' ;;
     etcdctl) "$(etcdctl_binary)" version | sed -n 's/^etcdctl version: //p' ;;
+    go-client) "$peers_home/go-client" version ;;
     zookeeper) jar_version zookeeper zookeeper ;;
     rheakv) jar_version rheakv jraft-rheakv-core ;;
   esac

@@ -34,6 +34,15 @@ def each(items: Iterable[T], job: Callable[[T], R]) -> list[R]:
     return together(*[lambda item=item: job(item) for item in items])
 
 
+def debian_program(name: str) -> Path:
+    """Finds etcd or etcdctl."""
+    variable = f"{name.upper()}_BIN"
+    binary = Path(os.environ.get(variable, SOURCE_TREE / "bench/target/peers/etcd/usr/bin" / name))
+    if not binary.is_file():
+        raise SystemExit(f"no {name}: run `bench/peers.sh {name}`, or set {variable}")
+    return binary
+
+
 def seconds_until(condition: Callable[[], object], patience: float) -> float:
     """Returns infinity if the condition does not hold in time."""
     begin = time.monotonic()
@@ -165,6 +174,14 @@ class Node:
     def serves(self) -> bool:
         return bool(self.post("/v3/kv/range", KEY, timeout=2))
 
+    def is_ready(self) -> bool:
+        return bool(self._request("GET", "/readyz", None, 2))
+
+    def is_healthy(self) -> bool:
+        """raft-kv is ready while it still regards its disk as full, and a second full disk would then stop writes."""
+        metrics = self._request("GET", "/metrics", None, 5)
+        return self.system.is_etcd or bool(re.search(r"^raftkv_healthy\b.* 1(\.0)?$", metrics, re.MULTILINE))
+
     def await_serving(self) -> None:
         if seconds_until(self.serves, 180) > 180:
             raise RuntimeError(f"node {self.id} of {self.cluster.name} does not serve")
@@ -231,9 +248,9 @@ class Cluster:
         context.load_cert_chain(files / "tls.crt", files / "tls.key")
         return http.client.HTTPSConnection("localhost", 2379, timeout=timeout, context=context)
 
-    def start(self) -> None:
+    def start(self, *options: str) -> None:
         for node in self.founders:
-            node.start()
+            node.start(*options)
         each(self.founders, Node.await_serving)
 
     def set_speed(self, speed: Speed) -> None:

@@ -1,10 +1,11 @@
 """One run of a case: its clusters, the figures that it records, and the limits that this tree must keep."""
 
 import contextlib
+import re
 import statistics
 import threading
 from collections import defaultdict
-from collections.abc import Generator, Iterator
+from collections.abc import Generator, Iterable, Iterator
 from pathlib import Path
 
 from cluster import Cluster, System, each
@@ -13,10 +14,11 @@ THIS_TREE = "raftkv"
 
 
 class Session:
-    def __init__(self, systems: list[System], rounds: int, seconds: int, work: Path, logs: Path) -> None:
+    def __init__(self, systems: list[System], rounds: int, seconds: int, only: str, work: Path, logs: Path) -> None:
         self.systems = systems
         self.rounds = rounds
         self.seconds = seconds
+        self.only = only
         self.work = work
         self.logs = logs
         self.misses: list[str] = []
@@ -32,12 +34,15 @@ class Session:
             yield Cluster(undo, system, self.work, self.logs, size=size, spare=spare, mtu=mtu, tls=tls)
 
     @contextlib.contextmanager
-    def clusters(self, *, spare: int = 0, mtu: int = 9001, tls: bool = False) -> Generator[list[Cluster]]:
+    def clusters(self, *options: str, spare: int = 0, mtu: int = 9001, tls: bool = False) -> Generator[list[Cluster]]:
         """Yields a running cluster of each system."""
         with contextlib.ExitStack() as undo:
             clusters = [undo.enter_context(self.cluster(it, spare=spare, mtu=mtu, tls=tls)) for it in self.systems]
-            each(clusters, Cluster.start)
+            each(clusters, lambda cluster: cluster.start(*options))
             yield clusters
+
+    def chosen(self, rows: Iterable[str]) -> list[str]:
+        return [row for row in rows if re.search(self.only, row)]
 
     def in_turns(self, clusters: list[Cluster]) -> Iterator[Cluster]:
         """Yields each cluster once per round, and another one first each time."""
@@ -58,14 +63,17 @@ class Session:
         """Each system's median and range, and the median of this tree's ratios to each other system."""
         others = [system.label for system in self.systems if system.label != THIS_TREE]
         rows = [["", THIS_TREE, *(title for other in others for title in (other, "ratio"))]]
-        rows.append(["---"] * len(rows[0]))
         for name, values in self._figures.items():
             ours = values[THIS_TREE]
             rows.append([name, summary(ours)])
             for other in others:
                 ratios = [one / its for one, its in zip(ours, values[other], strict=False) if its]
                 rows[-1] += [summary(values[other]), f"{statistics.median(ratios):.2f}" if ratios else ""]
-        return "\n".join(f"| {' | '.join(row)} |" for row in rows)
+        return markdown(*rows)
+
+
+def markdown(titles: list[str], *rows: list[str]) -> str:
+    return "\n".join(f"| {' | '.join(row)} |" for row in (titles, ["---"] * len(titles), *rows))
 
 
 def format_number(value: float) -> str:

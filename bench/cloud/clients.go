@@ -1,0 +1,155 @@
+// Applications on etcd's Go client, with its default settings. applications.py describes the commands and the output.
+//
+//	go-client [CERTIFICATE_DIRECTORY]
+//	go-client list ENDPOINTS PREFIX    prints the number of keys that one Get returns
+//	go-client version
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"log"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/version"
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	etcd "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+)
+
+const (
+	ttlSeconds  = 10
+	callTimeout = 5 * time.Second
+	listTimeout = 2 * time.Minute
+)
+
+var (
+	config      etcd.Config
+	clients     []*etcd.Client
+	loops       sync.WaitGroup
+	finishing   atomic.Bool
+	pauseMillis atomic.Int64
+	lastValue   atomic.Int64
+)
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		log.Fatal(err)
+	}
+	return value
+}
+
+func report(name, what string, detail any) {
+	fmt.Println(time.Now().UnixMilli(), name, what, detail)
+}
+
+func connect(endpoints string) *etcd.Client {
+	config.Endpoints = strings.Split(endpoints, ",")
+	client := must(etcd.New(config))
+	clients = append(clients, client)
+	return client
+}
+
+func repeat(name string, call func(context.Context) error) {
+	loops.Add(1)
+	go func() {
+		defer loops.Done()
+		for !finishing.Load() {
+			ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
+			if err := call(ctx); err != nil {
+				report(name, "failed", err)
+			}
+			cancel()
+			time.Sleep(time.Duration(pauseMillis.Load()) * time.Millisecond)
+		}
+	}()
+}
+
+func watch(name, what string, client *etcd.Client, from int64) {
+	for response := range client.Watch(client.Ctx(), name, etcd.WithRev(from)) {
+		for _, event := range response.Events {
+			report(name, what, string(event.Kv.Value))
+		}
+		if err := response.Err(); err != nil && client.Ctx().Err() == nil {
+			report(name, "failed", err)
+		}
+	}
+}
+
+func open(name, endpoints string, writers int) {
+	client := connect(endpoints)
+	session := must(concurrency.NewSession(client, concurrency.WithTTL(ttlSeconds)))
+	lock := concurrency.NewMutex(session, "lock/"+name)
+	must(0, lock.Lock(client.Ctx()))
+	first := must(client.Put(client.Ctx(), name, "0")).Header.Revision
+	go watch(name, "event", client, first)
+	go watch(name, "observed", connect(endpoints), first)
+	go func() {
+		<-session.Done()
+		report(name, "lost", "the session ended")
+	}()
+	repeat(name, func(ctx context.Context) error {
+		response, err := client.Get(ctx, lock.Key())
+		if err == nil {
+			report(name, "get", response.Count)
+		}
+		return err
+	})
+	for i := 0; i < writers; i++ {
+		repeat(name, func(ctx context.Context) error {
+			value := fmt.Sprint(lastValue.Add(1))
+			_, err := client.Put(ctx, name, value)
+			if err == nil {
+				report(name, "put", value)
+			}
+			return err
+		})
+	}
+}
+
+func obey(words []string) {
+	switch words[0] {
+	case "open":
+		open(words[2], words[3], must(strconv.Atoi(words[4])))
+	case "pause":
+		pauseMillis.Store(int64(must(strconv.Atoi(words[1]))))
+	case "finish":
+		finishing.Store(true)
+		loops.Wait()
+		finishing.Store(false)
+	case "close":
+		for _, client := range clients {
+			client.Close()
+		}
+		clients = nil
+	default:
+		log.Fatal("no such command: ", words[0])
+	}
+}
+
+func main() {
+	switch arguments := os.Args[1:]; {
+	case len(arguments) == 1 && arguments[0] == "version":
+		fmt.Println(version.Version)
+		return
+	case len(arguments) == 3 && arguments[0] == "list":
+		ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
+		defer cancel()
+		fmt.Println(len(must(connect(arguments[1]).Get(ctx, arguments[2], etcd.WithPrefix())).Kvs))
+		return
+	case len(arguments) == 1:
+		in := arguments[0]
+		files := transport.TLSInfo{CertFile: in + "/tls.crt", KeyFile: in + "/tls.key", TrustedCAFile: in + "/ca.crt"}
+		config.TLS = must(files.ClientConfig())
+	}
+	for commands := bufio.NewScanner(os.Stdin); commands.Scan(); {
+		obey(strings.Fields(commands.Text()))
+		fmt.Println("done")
+	}
+}
