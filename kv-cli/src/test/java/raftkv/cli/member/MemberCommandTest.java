@@ -295,7 +295,8 @@ class MemberCommandTest {
     Map<String, String> discovering =
         Map.of("KV_ENDPOINTS", cluster.node(2).endpoint(), "KV_DISCOVER", "true");
 
-    assertThat(fixture.call(follower, "upgrade").out()).contains("node 1 leads", "--discover");
+    assertThat(fixture.call(follower, "upgrade").out())
+        .contains("only node 1 can tell", "--discover");
     assertThat(fixture.call(follower, "status").out()).contains("not asked; as node 2 sees it");
     assertThat(fixture.call(discovering, "status").out()).hasLineCount(4).doesNotContain("*");
     assertThat(fixture.call(follower, "hash", "--discover").out()).hasLineCount(5);

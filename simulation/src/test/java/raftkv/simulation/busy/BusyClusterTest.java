@@ -135,13 +135,17 @@ class BusyClusterTest {
     }
   }
 
-  @Test
-  void leaderThatIsLateForTenSecondsTransfersLeadership() {
-    // With some seeds, the first pauses cause an election before the followers know of them.
-    BusyCluster cluster = new BusyCluster(13, true);
+  @ParameterizedTest
+  @ValueSource(longs = {11, 12, 13, 14, 15})
+  void leaderThatIsLateForTenSecondsTransfersLeadership(long seed) {
+    BusyCluster cluster = new BusyCluster(seed, true);
     int late = cluster.leader();
+    // The first pauses are too short for an election, because the followers do not know of them.
+    int[] pauses = {0};
     cluster.pauseRepeatedly(
-        late, () -> 200 * MILLI, () -> cluster.between(100 * MILLI, 140 * MILLI));
+        late,
+        () -> 200 * MILLI,
+        () -> pauses[0]++ < 5 ? 95 * MILLI : cluster.between(100 * MILLI, 140 * MILLI));
     cluster.runFor(9 * Timeline.SECOND);
     assertThat(cluster.leader()).isEqualTo(late);
 
