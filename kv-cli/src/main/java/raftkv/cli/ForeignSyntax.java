@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.util.List;
+import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -25,7 +26,7 @@ final class ForeignSyntax {
   private static final Pattern SYNTAX =
       Pattern.compile("^(?:[;&|`]|\\d?[<>]|\\$[({A-Za-z_]|//$)|[;&|\\\\]$|[\\h\\u200b]");
 
-  private static final Pattern AFTER_SEPARATOR = Pattern.compile("[;&|]([a-z-]+)$");
+  private static final Pattern AFTER_SEPARATOR = Pattern.compile("([;&|]+)([A-Za-z-]+)$");
 
   private ForeignSyntax() {}
 
@@ -66,10 +67,14 @@ final class ForeignSyntax {
     return word.text().matches(".*[;&|]") && Commands.names().stream().anyMatch(next::is);
   }
 
-  /** Inside an argument, a separator is data unless the name of a command follows it. */
+  /** Inside an argument, a separator is data unless it is doubled or precedes a command. */
   private static boolean looksLikeSyntax(String argument) {
     Matcher separator = AFTER_SEPARATOR.matcher(argument);
-    return SYNTAX.matcher(argument).find()
-        || (separator.find() && Commands.names().contains(separator.group(1)));
+    if (SYNTAX.matcher(argument).find()) {
+      return true;
+    }
+    return separator.find()
+        && (separator.group(1).matches("&&|\\|\\|")
+            || Commands.names().contains(separator.group(2).toLowerCase(Locale.ROOT)));
   }
 }

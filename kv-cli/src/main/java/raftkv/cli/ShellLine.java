@@ -7,7 +7,7 @@ import raftkv.cli.common.Input;
 
 /** A line of the shell, examined for whether the lines after it are commands or its input. */
 record ShellLine(List<Word> words) {
-  private static final Set<String> READING_STDIN = Set.of("put", "cas", "load", "revert");
+  private static final Set<String> READING_STDIN = Set.of("put", "cas", "load", "revert", "user");
   private static final Set<String> FILE_OPTIONS = Set.of("--from", "--from-file");
 
   /** Splits a line without regard to quotes, so that even a malformed line can be examined. */
@@ -43,7 +43,7 @@ record ShellLine(List<Word> words) {
     return command().equals("del");
   }
 
-  /** Whether the line asks for a value or a file from stdin. */
+  /** Whether the line asks for a value, a password or a file from stdin. */
   boolean namesStdin() {
     return READING_STDIN.contains(command())
         && !hasLiteralDash()

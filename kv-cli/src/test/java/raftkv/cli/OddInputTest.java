@@ -100,6 +100,10 @@ class OddInputTest {
       Function<Reader, byte[]> input,
       String message,
       @Nullable Map<String, String> stored) {
+    Row only(Reader reader) {
+      return new Row(name, reader::equals, input, message, stored);
+    }
+
     @Override
     public String toString() {
       return name;
@@ -133,6 +137,9 @@ class OddInputTest {
         typed("del tmp && get orders", "one per line", null),
         typed("del tmp | list orders", "one per line", null),
         typed("del tmp;get orders", "quote it", null),
+        typed("del tmp;GET orders", "quote it", null),
+        typed("del tmp&&echo orders", "quote it", null),
+        typed("del a;b a&b a|b", "", Map.of()).only(Reader.SHELL),
         typed("del tmp > orders", "quote it", null),
         typed("del tmp // orders", "quote it", null),
         typed("del my\\ orders", "quote it", null),
@@ -154,6 +161,10 @@ class OddInputTest {
         listed(Reader::doubtsEscapes, "k " + json, "literal backslash", "k", "{\"a\":\"x\ny\"}"),
         listed(Reader.LOAD::equals, "k CORP\\svc", "literal backslash", "k", "CORP vc"),
         listed(Reader.LOAD::equals, "k\\s1 \\sa\\\\b\\s", "", "k 1", " a\\b "),
+        listed(Reader.LOAD::equals, "k C:\\x64", "literal backslash", "k", "C:d"),
+        listed(Reader.LOAD::equals, "k \\\\srv\\x64", "literal backslash", "k", "\\srvd"),
+        listed(Reader.PROPERTIES::equals, "k C:\\$Bin", "literal backslash", "k", "C:$Bin"),
+        listed(Reader.PROPERTIES::equals, "k CORP\\_svc", "literal backslash", "k", "CORP_svc"),
         listed(Reader.REVERT::equals, "k a\\nb", "", "k", "a\nb"),
         new Row(
             "nested YAML",
@@ -278,6 +289,26 @@ class OddInputTest {
 
     assertThat(call.code()).as(call.err()).isZero();
     assertThat(stored()).containsEntry("k", "1");
+  }
+
+  @Test
+  void aNewPasswordFromStdinIsTheNextLineOfTheScript() {
+    String script = "user add bob --new-password-file /dev/stdin\nsecret123\n\nput k 1\n";
+
+    Call call = call("shell", script.getBytes(UTF_8));
+
+    assertThat(call.code()).as(call.err()).isZero();
+    assertThat(call.out()).contains("added user bob");
+    assertThat(stored()).containsEntry("k", "1");
+  }
+
+  @Test
+  void aPasswordThatWasNotReadDoesNotRunAsACommand() {
+    String script = "user add --new-password-file /dev/stdin\nsecret123\n";
+
+    Call call = call("shell", script.getBytes(UTF_8));
+
+    assertThat(call.err()).contains("stopped after line 1").doesNotContain("secret123");
   }
 
   private static Call call(String command, byte[] stdin) {

@@ -41,7 +41,7 @@ final class Passwords {
   /** Returns a password to be set. A prompt asks twice. */
   String forChange(String user, @Nullable Path file) {
     if (file != null) {
-      return read(file);
+      return Input.isStdin(file.toString()) ? readStdin() : read(file);
     }
     String given = variable("KV_NEW_PASSWORD");
     if (!given.isEmpty()) {
@@ -82,6 +82,14 @@ final class Passwords {
       }
     } catch (IOException noTerminal) {
       throw new UsageError(required + " (" + FileError.describe(noTerminal) + ")");
+    }
+  }
+
+  private String readStdin() {
+    try {
+      return firstLine(terminal.in(), "the password on stdin");
+    } catch (IOException unreadable) {
+      throw new UsageError("cannot read the password: " + FileError.describe(unreadable));
     }
   }
 

@@ -69,6 +69,10 @@ enum OtherFormat {
   /** The number of characters that are checked. */
   private static final int CHECKED_LENGTH = 1_000;
 
+  /** A value that starts with a drive or a server is a path, whatever its escapes look like. */
+  private static final Pattern WINDOWS_PATH =
+      Pattern.compile("[^ \\t=]+[ \\t=]+([A-Za-z]:|\\\\\\\\[\\w.-]+)\\\\[^\\\\]");
+
   private final String title;
   private final String help;
   private final Pattern pattern;
@@ -130,6 +134,9 @@ enum OtherFormat {
    * @param value where the value starts
    */
   private static boolean dropsBackslash(String line, int value, LoadEntry.Style style) {
+    if (WINDOWS_PATH.matcher(line).lookingAt()) {
+      return true;
+    }
     boolean isInString = false;
     for (int at = 0; at + 1 < line.length(); at++) {
       isInString ^= line.charAt(at) == '"';
@@ -141,7 +148,7 @@ enum OtherFormat {
       boolean isNeeded = kind == 's' && (at <= value + 1 || at == line.length() - 1);
       boolean isDeliberate =
           style == LoadEntry.Style.PROPERTIES
-              ? kind == 'u' || !(Character.isLetterOrDigit(kind) || kind == '.')
+              ? kind == 'u' || !(Character.isLetterOrDigit(kind) || kind == '.' || kind == '_')
               : isNeeded || "tnrs".indexOf(kind) < 0;
       if (!isDeliberate || (isInString && (kind == '\\' || kind == '"'))) {
         return true;
