@@ -48,7 +48,9 @@ final class ForeignSyntax {
         throw new UsageError(
             "'" + word.text() + "' does not separate commands: write one per line, or quote it");
       }
-      if (doubt == null && !word.hasQuotes() && looksLikeSyntax(word.text())) {
+      boolean isDoubtful =
+          looksLikeSyntax(word.text()) || (deletes && next != null && mayEndKeys(word, next));
+      if (doubt == null && !word.hasQuotes() && isDoubtful) {
         doubt = word.text();
       }
     }
@@ -65,6 +67,11 @@ final class ForeignSyntax {
 
   private static boolean startsCommand(Word word, Word next) {
     return word.text().matches(".*[;&|]") && Commands.names().stream().anyMatch(next::is);
+  }
+
+  /** Whether the next argument would not be a key in a system shell, as in {@code a>log b}. */
+  private static boolean mayEndKeys(Word word, Word next) {
+    return word.text().matches(".*[;&|<>`].*") && !next.text().startsWith("-");
   }
 
   /** Inside an argument, a separator is data unless it is doubled or precedes a command. */
