@@ -30,6 +30,12 @@ record LimitsReport(AdjustableLimits limits, Usage usage) {
     if (!limits.hasHistoryAgeMs()) {
       return table + "\nthe other limits are fixed until the upgrade is finished: kv-cli upgrade";
     }
+    addAdjustable(table);
+    heaps().forEach((node, heap) -> table.row("heap of node " + node, "-", bound(heap), "KV_HEAP"));
+    return table.toString();
+  }
+
+  private void addAdjustable(Table table) {
     table
         .row(
             "data",
@@ -54,8 +60,6 @@ record LimitsReport(AdjustableLimits limits, Usage usage) {
       table.row(
           "operations per txn", "-", Long.toString(limits.getMaxTxnOperations()), "--txn-ops");
     }
-    heaps().forEach((node, heap) -> table.row("heap of node " + node, "-", bound(heap), "KV_HEAP"));
-    return table.toString();
   }
 
   Json json() {

@@ -288,21 +288,20 @@ final class StartupTest {
           .contains(node + "tls.key does not match");
       String[] otherName =
           arguments(cluster, ca, cert, key, "raftkv.tls.server-name=other", "raftkv.timeout=500ms");
-      await()
-          .pollInSameThread()
-          .untilAsserted(() -> assertThat(report(output, otherName)).contains("valid for 'other'"));
+      awaitReport(output, otherName, "valid for 'other'");
       String otherCa = "raftkv.tls.ca=" + directory + "/other/node1/ca.crt";
       for (String wrong : List.of(otherCa, "a=b")) {
-        // The client retries until its timeout, which a slow handshake may not meet at first.
         String[] arguments = arguments(cluster, OPTIONAL, wrong, "raftkv.timeout=500ms");
-        await()
-            .pollInSameThread()
-            .untilAsserted(
-                () ->
-                    assertThat(report(output, arguments))
-                        .contains("Check raftkv.tls.ca", cluster.endpoint(1)));
+        awaitReport(output, arguments, "Check raftkv.tls.ca", cluster.endpoint(1));
       }
     }
+  }
+
+  /** The client retries until its timeout, which a slow handshake may not meet at first. */
+  private void awaitReport(CapturedOutput output, String[] arguments, String... parts) {
+    await()
+        .pollInSameThread()
+        .untilAsserted(() -> assertThat(report(output, arguments)).contains(parts));
   }
 
   private static void cert(String... words) {
