@@ -1,7 +1,7 @@
 package raftkv.node.readiness;
 
-import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.requests.ReadRouter;
@@ -137,7 +137,7 @@ public final class Readiness {
   private static final class ReadyVoters {
     private static final long VALID_NANOS = 1_000_000_000L;
 
-    private final Map<NodeId, Long> saidNanos = new HashMap<>();
+    private final Map<NodeId, Long> saidNanos = new TreeMap<>();
 
     void heard(NodeId peer, boolean isReady, long nowNanos) {
       if (isReady) {
