@@ -8,14 +8,16 @@ import raftkv.ports.Disk;
 public final class QuietCleanup {
   private QuietCleanup() {}
 
-  public static void delete(Disk disk, String unfinished) {
+  /** Returns whether the file is gone. */
+  public static boolean delete(Disk disk, String unfinished) {
     try {
       if (disk.exists(unfinished)) {
         disk.delete(unfinished);
       }
+      return true;
     } catch (IOException e) {
       // The file is deleted at the next start, or before the next file of that name is created.
-      return;
+      return false;
     }
   }
 

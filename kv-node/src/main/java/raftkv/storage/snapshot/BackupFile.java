@@ -71,7 +71,8 @@ public final class BackupFile {
       long term,
       Supplier<StateReader> checkers,
       Runnable betweenSteps) {
-    SnapshotSaver saver = new SnapshotSaver(values, state, term, checkers);
+    SnapshotSaver saver =
+        new SnapshotSaver(values, state, term, checkers, new Leftovers(values.disk()));
     Saved saved = saver.step();
     while (saved == null) {
       betweenSteps.run();

@@ -44,6 +44,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   private final Readers readers;
   private final Consumer<String> warnings;
   private final StoredSnapshots stored;
+  private final Leftovers leftovers;
   private final AtomicLong damaged = new AtomicLong();
 
   /** Set on the loop, cleared on the worker; never both at a time. */
@@ -82,6 +83,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     this.throttle = throttle;
     this.readers = readers;
     this.warnings = warnings;
+    this.leftovers = new Leftovers(disk);
     this.stored = new StoredSnapshots(found);
   }
 
@@ -162,7 +164,8 @@ public final class FileSnapshotStore implements SnapshotStore {
     if (incoming != null) {
       incoming.abandon();
     }
-    SnapshotReceiver next = new SnapshotReceiver(values, worker, offered, this::replaceAllBy);
+    SnapshotReceiver next =
+        new SnapshotReceiver(values, worker, offered, this::replaceAllBy, leftovers);
     worker.execute(
         () -> {
           freeSpaceFor(budget -> budget.missingForSnapshot(offered.sizeBytes(), 0) == 0);
@@ -211,7 +214,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     } else if (!freeSpaceFor(DiskBudget::admitsCheckpoint)) {
       end(new Saved.RanOut(Shortage.ROOM), done);
     } else {
-      step(new SnapshotSaver(values, capture, term, readers.checking()), done);
+      step(new SnapshotSaver(values, capture, term, readers.checking(), leftovers), done);
     }
   }
 
@@ -290,6 +293,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   private void prune(int kept) {
+    leftovers.retry();
     for (StoredSnapshot old : stored.beyond(kept)) {
       try {
         delete(old);

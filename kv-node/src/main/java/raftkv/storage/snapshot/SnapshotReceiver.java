@@ -35,6 +35,7 @@ final class SnapshotReceiver implements Incoming {
   }
 
   private final Disk disk;
+  private final Leftovers leftovers;
   private final ValueFiles files;
   private final Worker worker;
   private final SnapshotFile offered;
@@ -50,8 +51,14 @@ final class SnapshotReceiver implements Incoming {
   private Consumer<Received.Refused> whenRefused = refused -> {};
   private @Nullable StorageFailure failure;
 
-  SnapshotReceiver(ValueFiles files, Worker worker, SnapshotFile offered, WhenNamed whenNamed) {
+  SnapshotReceiver(
+      ValueFiles files,
+      Worker worker,
+      SnapshotFile offered,
+      WhenNamed whenNamed,
+      Leftovers leftovers) {
     this.files = files;
+    this.leftovers = leftovers;
     this.disk = files.disk();
     this.worker = worker;
     this.offered = offered;
@@ -72,6 +79,7 @@ final class SnapshotReceiver implements Incoming {
     }
     try {
       output = new CheckpointWriter(files, offered.meta(), present);
+      leftovers.forget(unfinished);
       checker.convertTo(output, present);
       parser = new SnapshotParser(checker);
     } catch (IOException e) {
@@ -195,7 +203,7 @@ final class SnapshotReceiver implements Incoming {
       parser = null;
       QuietCleanup.close(output);
       output = null;
-      QuietCleanup.delete(disk, unfinished);
+      leftovers.delete(unfinished);
     }
   }
 }

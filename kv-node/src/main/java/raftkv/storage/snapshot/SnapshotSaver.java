@@ -40,6 +40,7 @@ final class SnapshotSaver {
   static final int STEP_BYTES = 1 << 20;
 
   private final Disk disk;
+  private final Leftovers leftovers;
   private final ValueFiles files;
   private final Reclamation reclamation;
   private final Manifest.Builder manifest = new Manifest.Builder();
@@ -53,8 +54,14 @@ final class SnapshotSaver {
   private @Nullable SnapshotFileReader reading;
   private @Nullable StoredSnapshot result;
 
-  SnapshotSaver(ValueFiles files, StateCapture capture, long term, Supplier<StateReader> checkers) {
+  SnapshotSaver(
+      ValueFiles files,
+      StateCapture capture,
+      long term,
+      Supplier<StateReader> checkers,
+      Leftovers leftovers) {
     this.files = files;
+    this.leftovers = leftovers;
     this.disk = files.disk();
     this.reclamation = new Reclamation(files, capture);
     this.capture = capture;
@@ -95,6 +102,7 @@ final class SnapshotSaver {
     Iterator<Bytes> left = pieces;
     if (out == null || left == null) {
       out = new SnapshotFileWriter(disk, unfinished);
+      leftovers.forget(unfinished);
       output = out;
       left = capture.pieces();
       pieces = left;
@@ -172,6 +180,6 @@ final class SnapshotSaver {
     reclamation.close();
     QuietCleanup.close(output);
     QuietCleanup.close(reading);
-    QuietCleanup.delete(disk, unfinished);
+    leftovers.delete(unfinished);
   }
 }

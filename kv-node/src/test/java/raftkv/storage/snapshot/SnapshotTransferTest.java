@@ -156,7 +156,8 @@ final class SnapshotTransferTest {
   private SnapshotReceiver arriving(SnapshotFile file, List<WeakReference<StateReader>> built) {
     StateReader reader = StoredStates.readers().building().get();
     built.add(new WeakReference<>(reader));
-    SnapshotReceiver receiver = new SnapshotReceiver(new ValueFiles(disk), node, file, named -> {});
+    SnapshotReceiver receiver =
+        new SnapshotReceiver(new ValueFiles(disk), node, file, named -> {}, new Leftovers(disk));
     receiver.begin(reader, null);
     return receiver;
   }
@@ -179,6 +180,24 @@ final class SnapshotTransferTest {
     assertThat(receive(file, bytes)).satisfies(this::refused);
     disk.freeSpace(1 << 30);
     assertThat(receive(file, bytes)).isInstanceOf(Received.Durable.class);
+  }
+
+  @Test
+  void aPartThatCannotBeDeletedOnAFullDiskGoesWithTheNextCheckpoint() throws IOException {
+    SnapshotFile file = sender.saved(30);
+    disk.guard(
+        call -> {
+          if (call.startsWith("write") || call.startsWith("delete")) {
+            throw new IOException("No space left on device");
+          }
+        });
+    node.receive(sender, file, 1_000);
+    disk.guard(ignored -> {});
+    assertThat(disk.list()).anyMatch(SnapshotNames::isUnfinished);
+
+    node.saved(40);
+
+    assertThat(disk.list()).noneMatch(SnapshotNames::isUnfinished);
   }
 
   /** The peer offers the snapshot again, and the node's own one is deleted then. */
