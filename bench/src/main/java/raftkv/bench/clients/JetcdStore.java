@@ -17,7 +17,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of jetcd. It reports an error whenever a stream ends, also if it resumes the stream. So
+ * A client of jetcd. It reports an error whenever a stream ends, even if it resumes the stream. So
  * those errors are only logged, and a stream that stays dead shows as missed events or a lost lock.
  */
 final class JetcdStore implements Store {
