@@ -99,7 +99,7 @@ public abstract class MemoryPlatform implements Platform {
     return new WalConfig(bytes, 4 << 10, 20 * MILLI, 1_000 * MILLI);
   }
 
-  void start() {
+  public void start() {
     runs++;
     directory = DataDirectory.open(disk, id, this::warn);
     directory.values().configure(64 << 10, 0);
@@ -272,7 +272,7 @@ public abstract class MemoryPlatform implements Platform {
     disk.guard(call -> {});
   }
 
-  void kill() {
+  public void kill() {
     loop.kill();
     hanging.values().forEach(List::clear);
     paused = false;

@@ -255,6 +255,10 @@ final class Followers {
     return full == 0 || able >= Quorum.majorityOf(values.length);
   }
 
+  boolean mayAnyVoterHaveSpace() {
+    return voters.stream().anyMatch(progress -> progress.abilities().mayAppend());
+  }
+
   private long byMajority(long own, Figure figure) {
     Arrays.fill(values, NOTHING);
     for (int i = 0; i < voters.size(); i++) {

@@ -426,6 +426,11 @@ public final class RaftNode {
     return role instanceof Leader leader && leader.hasAppliedFirstEntry();
   }
 
+  /** Whether this node leads, and some other voter has not reported a full disk. */
+  public boolean mayOtherVoterHaveSpace() {
+    return role instanceof Leader leader && leader.followers().mayAnyVoterHaveSpace();
+  }
+
   /**
    * What the programs of all members know, as this leader has heard it (safety rule 5.7). Empty if
    * this node does not lead.

@@ -105,6 +105,21 @@ final class WriteAdmission {
         : Refusal.diskFull();
   }
 
+  /**
+   * Whether the write waits, instead of getting this refusal. No client retries DISK_FULL, but a
+   * single full disk can cause it for a moment: until this node has noticed its own, or while the
+   * peer with space is late. So the write gets two election timeouts, unless all peers are full.
+   */
+  boolean waitsForSpace(WriteCall call, Refusal refusal) {
+    if (refusal.reason() != Refusal.Reason.DISK_FULL || !context.raft.mayOtherVoterHaveSpace()) {
+      return false;
+    }
+    if (call.spaceDeadlineNanos == null) {
+      call.spaceDeadlineNanos = context.now() + 2 * context.raft.longestTimeoutNanos();
+    }
+    return context.now() < call.spaceDeadlineNanos;
+  }
+
   /** During a known shortage the core decides, because other nodes may have space. */
   private boolean hasDiskSpace(StateMachine.Examined command, int sizeBytes) {
     LogCapacity capacity = ports.log().room(sizeBytes);

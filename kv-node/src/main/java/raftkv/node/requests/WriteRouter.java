@@ -241,7 +241,7 @@ public final class WriteRouter {
     }
     Refusal refusal = admission.refusal(command, call);
     if (refusal != null) {
-      finish(call, refusal);
+      refuse(call, refusal);
       return;
     }
     if (waitsForValues(call, command)) {
@@ -255,6 +255,14 @@ public final class WriteRouter {
     }
     DiskSpace wanted = command.freesSpace() ? DiskSpace.RESERVE : DiskSpace.FREE;
     onProposed(call, answer, context.raft.propose(call.command(), wanted));
+  }
+
+  private void refuse(WriteCall call, Refusal refusal) {
+    if (admission.waitsForSpace(call, refusal)) {
+      await(call);
+    } else {
+      finish(call, refusal);
+    }
   }
 
   /** Holds a write until its values are loaded, and all later writes behind it (ADR 60). */
@@ -298,7 +306,7 @@ public final class WriteRouter {
     } else if (result instanceof ProposeResult.Overloaded) {
       hold(call, answer, "uncommitted proposals");
     } else if (result instanceof ProposeResult.DiskFull) {
-      finish(call, admission.shortage());
+      refuse(call, admission.shortage());
     } else {
       boolean later =
           result instanceof ProposeResult.HandingOver || result instanceof ProposeResult.NotLeader;
@@ -614,6 +622,8 @@ public final class WriteRouter {
       finish(call, notReady.refusal());
     } else if (call.state() == State.QUEUED) {
       finish(call, NO_ROOM_AT_LEADER);
+    } else if (call.spaceDeadlineNanos != null && context.raft.isLeader()) {
+      finish(call, admission.shortage());
     } else {
       finish(call, Refusal.noLeader());
     }

@@ -2,6 +2,7 @@ package raftkv.node.turn;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
@@ -11,6 +12,7 @@ import raftkv.node.Answer;
 import raftkv.node.FixedCluster;
 import raftkv.node.KvNode;
 import raftkv.node.ReadOf;
+import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.ports.LogCapacity;
 import raftkv.ports.Written;
 
@@ -36,6 +38,28 @@ class CapacityWatchTest {
   }
 
   @Test
+  void aWriteWaitsBrieflyForTheOnlyPeerWithRoom() {
+    FixedCluster cluster = FixedCluster.formed(3, 87);
+    KvNode leader = cluster.leaderNow();
+    List<KvNode> followers = cluster.running().stream().filter(node -> node != leader).toList();
+    followers.get(0).probe.room = LogCapacity.RESERVE;
+    followers.get(1).kill();
+    cluster.pass(500);
+
+    long began = cluster.time.nowNanos();
+    assertThat(cluster.await(leader.write("x=1"))).isEqualTo(Outcome.refused(Refusal.diskFull()));
+    assertThat(Duration.ofNanos(cluster.time.nowNanos() - began).toMillis()).isBetween(600L, 700L);
+    assertThat(cluster.await(leader.write("x=1", true, Routing.ANY, 200)))
+        .as("a deadline within the wait")
+        .isEqualTo(Outcome.refused(Refusal.diskFull()));
+
+    Answer<Outcome<Written>> write = leader.write("x=1");
+    cluster.pass(100);
+    followers.get(1).start();
+    assertThat(cluster.await(write)).matches(Outcome::isDone);
+  }
+
+  @Test
   void refusesWritesBeforeTheyAreProposedWhenNoMajorityHasRoom() {
     FixedCluster cluster = FixedCluster.formed(3, 82);
     KvNode leader = cluster.leaderNow();
@@ -45,7 +69,9 @@ class CapacityWatchTest {
     long last = cluster.leaderNow().status().raft().lastIndex();
 
     for (KvNode node : cluster.running()) {
+      long began = cluster.time.nowNanos();
       Outcome<Written> outcome = cluster.await(node.write("y=1"));
+      assertThat(Duration.ofNanos(cluster.time.nowNanos() - began).toMillis()).isLessThan(50);
       assertThat(outcome).isEqualTo(Outcome.refused(Refusal.diskFull()));
       assertThat(outcome.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
       ReadOf read = node.read("x");
