@@ -23,6 +23,7 @@ class ProbesTest {
     "VOTER,   no leader,      /readyz,                           503 no leader",
     "VOTER,   no leader,      /readyz/linearizable_read,         503 no leader",
     "VOTER,   no leader,      /readyz/serializable_read,         200 ok",
+    "VOTER,   disk hangs,     /readyz/serializable_read,         200 ok",
     "VOTER,   no leader,      /readyz?exclude=linearizable_read, 200 no leader",
     "VOTER,   no leader,      /readyz?exclude=unknown,           503 no leader",
     "LEARNER, joining: kv1,   /readyz?exclude=linearizable_read, 503 joining",

@@ -132,7 +132,11 @@ public record Condition(Kind kind, String detail) {
 
   /** Whether the node has a state to read, although it may be old. */
   public boolean allowsStaleReads() {
-    return isServing() || lacksLeader() || kind == Kind.READS_TIME_OUT || kind == Kind.PORT_CLOSED;
+    return isServing()
+        || lacksLeader()
+        || kind == Kind.READS_TIME_OUT
+        || kind == Kind.PORT_CLOSED
+        || kind == Kind.DISK_HANGS;
   }
 
   /** On a leader: whether it has lost contact with its quorum. */
