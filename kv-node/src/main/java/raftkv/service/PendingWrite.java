@@ -146,7 +146,7 @@ record PendingWrite<A>(
     } else {
       // If the read fails, the write still happened.
       scheduler.requests.read(
-          KvService.applied(index, machine, request.deadlineNanos()),
+          KvService.applied(index, machine, request.deadlineNanos()).asOptional(),
           outcome -> exchange.run(() -> respond(response.apply(answer))));
     }
   }

@@ -1,13 +1,22 @@
 package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import raftkv.boot.Platform.Job;
 import raftkv.node.contract.MemberRequest;
+import raftkv.node.contract.WriteRequest;
 import raftkv.ports.PeerMessage;
+import raftkv.raft.NodeId;
+import raftkv.raft.RaftMessage;
+import raftkv.service.Callbacks;
+import raftkv.service.KvService;
+import raftkv.state.model.KvAnswer;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
 
 /** What a node measures about itself, and when its client port is open (safety rule 2.6). */
 final class ReadinessTest extends MemberCluster {
@@ -49,6 +58,13 @@ final class ReadinessTest extends MemberCluster {
     leader().write("x=1");
   }
 
+  private static boolean carriesEntries(PeerMessage message, NodeId to) {
+    return message instanceof PeerMessage.Core core
+        && core.envelope().to().equals(to)
+        && core.envelope().message() instanceof RaftMessage.AppendEntries append
+        && !append.entries().isEmpty();
+  }
+
   @Test
   void aNodeWhoseMessagesAreLostTurnsUnreadyAndClosesUntilItHasServedForTwoSeconds() {
     formReady();
@@ -62,6 +78,27 @@ final class ReadinessTest extends MemberCluster {
     awaitCondition(node(3), "client port is closed");
     assertThat(node(3).status().isReady()).isFalse();
     assertThat(millisUntil(() -> node(3).status().isReady())).isBetween(1_900L, 2_100L);
+  }
+
+  @Test
+  void aWriteThatOnlyWaitsForItsLocalApplyIsAnsweredWhenThePortCloses() {
+    formReady();
+    network.loses = (from, message) -> carriesEntries(message, id(3));
+    Answer<KvAnswer> response = new Answer<>();
+    node(3)
+        .layer()
+        .service()
+        .write(
+            new Put(null, ValueCluster.key("k"), KvValue.text("v")),
+            WriteRequest.Routing.ANY,
+            KvService.Acknowledge.APPLIED_HERE,
+            time.nowNanos() + 30_000 * VirtualTime.MILLI,
+            new Callbacks<>(
+                response, refusal -> fail(refusal.sentence()), failure -> fail(failure)),
+            any -> any);
+
+    assertThat(millisUntil(response::isThere)).isBetween(3_500L, 4_600L);
+    assertThat(isOpen(3)).isFalse();
   }
 
   @Test

@@ -4,8 +4,18 @@ package raftkv.node.contract;
  * A read of this node's state machine.
  *
  * @param deadlineNanos the latest time of the answer ({@link RequestDeadline}), by the loop's clock
+ * @param isOptional whether the read only delays a response that is known already. It is refused
+ *     when the node sends its clients away, so that they still get that response
  */
-public record ReadRequest(Consistency consistency, long deadlineNanos) {
+public record ReadRequest(Consistency consistency, long deadlineNanos, boolean isOptional) {
+  public ReadRequest(Consistency consistency, long deadlineNanos) {
+    this(consistency, deadlineNanos, false);
+  }
+
+  public ReadRequest asOptional() {
+    return new ReadRequest(consistency, deadlineNanos, true);
+  }
+
   /** How new the state must be. */
   public sealed interface Consistency {}
 

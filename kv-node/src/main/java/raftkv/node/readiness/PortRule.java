@@ -31,6 +31,11 @@ final class PortRule {
     return isOpen;
   }
 
+  /** Whether the port is closed, after it had been open. */
+  boolean hasClosed() {
+    return wasEverOpen && !isOpen;
+  }
+
   /** Takes the present facts. The clock must not count pauses of the process. */
   void check(long nowNanos, boolean servesNow, boolean isOtherReadyNow) {
     if (servesNow != serves) {

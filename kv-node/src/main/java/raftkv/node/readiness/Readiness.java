@@ -92,7 +92,11 @@ public final class Readiness {
       return;
     }
     boolean wasOpen = rule.isOpen();
-    rule.check(context.awakeNanos(), serves(context.now()), belongElsewhere(listener));
+    boolean serves = serves(context.now());
+    rule.check(context.awakeNanos(), serves, belongElsewhere(listener));
+    if (rule.hasClosed() && !serves) {
+      reads.endOptional();
+    }
     if (rule.isOpen() != wasOpen) {
       listener.request(rule.isOpen());
     }

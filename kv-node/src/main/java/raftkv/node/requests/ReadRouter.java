@@ -63,6 +63,9 @@ public final class ReadRouter {
   /** Reads that wait until an index is applied. */
   private final Set<ReadCall> awaitingIndex = new LinkedHashSet<>();
 
+  /** The optional reads, wherever they wait. */
+  private final Set<ReadCall> optional = new LinkedHashSet<>();
+
   private long lastReadId;
 
   ReadRouter(NodeContext context, StateMachine machine, IndexWaiters applied) {
@@ -94,6 +97,9 @@ public final class ReadRouter {
             : request.deadlineNanos();
     if (!table.admit(call, deadline)) {
       return;
+    }
+    if (request.isOptional()) {
+      optional.add(call);
     }
     Fence reportable = context.reportable();
     if (reportable != null) {
@@ -282,6 +288,13 @@ public final class ReadRouter {
     }
   }
 
+  /** Refuses the reads that are {@linkplain ReadRequest#isOptional optional}. */
+  public void endOptional() {
+    for (ReadCall call : List.copyOf(optional)) {
+      finish(call, Outcome.refused(Refusal.notReady("client port is closed")));
+    }
+  }
+
   /** Refuses all waiting reads. */
   void endAll(Refusal refusal) {
     for (ReadCall call : all()) {
@@ -317,6 +330,7 @@ public final class ReadRouter {
     if (!call.owner.remove(call)) {
       return;
     }
+    optional.remove(call);
     leaveWaiters(call);
     call.answer(outcome);
     ReadBatch batch = call.batch();
