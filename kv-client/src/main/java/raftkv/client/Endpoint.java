@@ -24,9 +24,9 @@ import raftkv.client.ConnectionCheck.Health;
  *   other endpoints   checks their connections once a second     it is preferred
  * </pre>
  *
- * <p>Either way the watches move, and {@code Attempts} repeats the requests that it may. Until then
- * the old connection stays in use. Afterwards it is <i>retired</i>: it takes no new calls, and
- * closes when its calls have ended. Owned by the loop.
+ * <p>Either way the watches and a login move, and {@code Attempts} repeats the requests that it
+ * may. Until then the old connection stays in use. Afterwards it is <i>retired</i>: it takes no new
+ * calls, and closes when its calls have ended. Owned by the loop.
  */
 final class Endpoint {
   private static final long CHECK_INTERVAL_NANOS = 1_000_000_000L;
@@ -189,6 +189,7 @@ final class Endpoint {
     long untilNanos = engine.loop().nowNanos() + engine.config().policy().distrustNanos();
     engine.leaders().move(engine.numberOf(this), number, untilNanos);
     List.copyOf(watches).forEach(watch -> watch.moveTo(number));
+    engine.login().onMove(this, target);
   }
 
   private long onDialDue(long now) {

@@ -89,6 +89,13 @@ final class Login {
     }
   }
 
+  /** The client has left an endpoint for another, or for a new connection of the same. */
+  void onMove(Endpoint from, Endpoint to) {
+    if (round != null) {
+      round.onMove(from, to);
+    }
+  }
+
   private void succeed(Token issued) {
     token = issued;
     needed = false;

@@ -18,7 +18,7 @@ import raftkv.proto.etcd.AuthenticateResponse;
  * Exchanges the password for a token. A round tries each endpoint at most once, one at a time; the
  * calls that wait for it decide whether there is another. Owned by the loop.
  */
-final class LoginRound implements ResponseCallback<AuthenticateResponse> {
+final class LoginRound {
   /** The reasons of a cluster that is too old to have users. */
   private static final Set<String> UNSUPPORTED =
       Set.of(KvException.LEVEL_TOO_LOW, "METHOD_UNKNOWN", "UNIMPLEMENTED");
@@ -42,6 +42,7 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
   private AuthenticateRequest request = AuthenticateRequest.getDefaultInstance();
   private @Nullable ParsedError bestError;
   private @Nullable Rejection rejection;
+  private @Nullable Attempt inFlight;
 
   private record Rejection(AuthenticateRequest request, ParsedError error, long untilNanos) {}
 
@@ -88,24 +89,27 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
         AuthenticateRequest.newBuilder().setName(credentials.user()).setPassword(password).build();
   }
 
-  /** A node gets half of a request's time, so that a silent one leaves enough for the next. */
   private void tryNext() {
+    sendTo(untried.remove());
+  }
+
+  /** Repeats a login that waits on a connection which the client has left. */
+  void onMove(Endpoint from, Endpoint to) {
+    if (inFlight != null && inFlight.node == from) {
+      untried.remove(to);
+      sendTo(to);
+    }
+  }
+
+  /** A node gets half of a request's time, so that a silent one leaves enough for the next. */
+  private void sendTo(Endpoint node) {
     long half = engine.config().timeout().toNanos() / 2;
     long timeoutNanos = Math.max(MIN_TIMEOUT_NANOS, Math.min(half, MAX_TIMEOUT_NANOS));
-    Endpoint node = untried.remove();
     engine.trace("logging in as '" + credentials.user() + "' at " + node);
+    Attempt attempt = new Attempt(node);
+    inFlight = attempt;
     node.connection()
-        .call(AuthGrpc.getAuthenticateMethod(), request, Token.NONE, timeoutNanos, this);
-  }
-
-  @Override
-  public void onAnswer(AuthenticateResponse response) {
-    engine.loop().executeIfOpen(() -> succeeded.accept(new Token(response.getToken())));
-  }
-
-  @Override
-  public void onFailure(ParsedError error) {
-    engine.loop().executeIfOpen(() -> onError(error));
+        .call(AuthGrpc.getAuthenticateMethod(), request, Token.NONE, timeoutNanos, attempt);
   }
 
   private void onError(ParsedError error) {
@@ -154,5 +158,36 @@ final class LoginRound implements ResponseCallback<AuthenticateResponse> {
 
   private String prefix() {
     return "cannot log in as '" + credentials.user() + "': ";
+  }
+
+  /** One call. Its end is ignored if another has replaced it. */
+  private final class Attempt implements ResponseCallback<AuthenticateResponse> {
+    private final Endpoint node;
+
+    Attempt(Endpoint node) {
+      this.node = node;
+    }
+
+    @Override
+    public void onAnswer(AuthenticateResponse response) {
+      end(() -> succeeded.accept(new Token(response.getToken())));
+    }
+
+    @Override
+    public void onFailure(ParsedError error) {
+      end(() -> onError(error));
+    }
+
+    private void end(Runnable reaction) {
+      engine
+          .loop()
+          .executeIfOpen(
+              () -> {
+                if (inFlight == this) {
+                  inFlight = null;
+                  reaction.run();
+                }
+              });
+    }
   }
 }

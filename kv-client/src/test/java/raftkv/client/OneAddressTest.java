@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import raftkv.client.fake.BusyMachine;
+import raftkv.client.fake.FakeAuth;
 import raftkv.client.fake.FakeCluster;
 import raftkv.client.fake.FakeNode;
 import raftkv.client.fake.MuteProxy;
@@ -66,6 +68,27 @@ class OneAddressTest {
     await().until(() -> cluster.node(2).watches().size() == 1);
     // After a failed ping, gRPC would have reconnected without a check.
     assertThat(cluster.node(2).healthChecks()).isPositive();
+  }
+
+  @Tag("long")
+  @Test
+  void loginLeavesASilentConnectionBeforeItTimesOut() {
+    cluster.auth().require("secret");
+    List<String> trace = new CopyOnWriteArrayList<>();
+    ClientConfig config =
+        ClientConfig.of(List.of(balancer.endpoint()))
+            .withTimeout(BusyMachine.TIMEOUT)
+            .withTrace(trace::add);
+    client.close();
+    balancer.muteNewConnections(true);
+    client = KvClient.builder(config).credentials(FakeAuth.USER, () -> "secret").connect();
+    var put = client.async().put("k", KvValue.of("after"));
+    await().until(() -> balancer.accepted() > 0);
+
+    balancer.muteNewConnections(false);
+
+    put.join();
+    assertThat(trace).noneMatch(line -> line.contains("login: "));
   }
 
   /** The node still passes health checks, as it does for 3 s after it is cut off. */
