@@ -39,6 +39,7 @@ class OneFollowerIT {
             .doesNotContain("node " + follower.id() + " at");
       }
 
+      assertThat(cli.fail(5, "transfer 9")).contains("there is no such member");
       assertThat(cli.run("transfer " + other.id())).contains("node " + other.id() + " leads now");
       assertThat(cluster.awaitLeaderOtherThan(leader)).isSameAs(other);
     }

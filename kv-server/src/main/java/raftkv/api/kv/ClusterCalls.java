@@ -3,6 +3,7 @@ package raftkv.api.kv;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
 import java.util.Map;
 import raftkv.api.ApiServer;
 import raftkv.api.BackupStream;
@@ -157,18 +158,33 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     } else if (!MemberFields.isNodeId(target)) {
       call.fail(unknownTarget());
     } else {
-      requests.status(
-          status -> {
-            NodeId node = new NodeId(target);
-            boolean listed = status.members().stream().anyMatch(each -> each.node().equals(node));
-            // Only the leader knows that it is no member: another node's list may be out of date.
-            if (!listed && status.raft().role() == NodeView.RoleName.LEADER) {
+      requests.status(status -> transferTo(call, new NodeId(target), status, deadline));
+    }
+  }
+
+  /** Only the leader knows that a node is no member: another node's list may be out of date. */
+  private void transferTo(
+      Call<TransferLeadershipResponse> call, NodeId target, NodeStatus status, long deadline) {
+    TransferRequest request = new TransferRequest(target, deadline, true);
+    if (lists(status.members(), target)) {
+      transfer(call, request);
+    } else if (status.raft().role() == NodeView.RoleName.LEADER) {
+      call.fail(unknownTarget());
+    } else {
+      requests.listMembers(
+          deadline,
+          list -> {
+            if (list.isDone() && !lists(list.get().members(), target)) {
               call.fail(unknownTarget());
             } else {
-              transfer(call, new TransferRequest(node, deadline, listed));
+              transfer(call, request);
             }
           });
     }
+  }
+
+  private static boolean lists(List<NodeStatus.MemberStatus> members, NodeId node) {
+    return members.stream().anyMatch(member -> member.node().equals(node));
   }
 
   private StatusRuntimeException unknownTarget() {
