@@ -23,7 +23,7 @@ from applications import (
     endpoints,
     on_spare_host,
 )
-from cluster import KEY, ZONES_MS, Cluster, Node, System, debian_program, each, seconds_until, together
+from cluster import KEY, ZONES_MS, Cluster, Node, System, debian_program, each, seconds_until
 from session import THIS_TREE, Session, markdown
 from steadiness import busy_threads
 
@@ -33,8 +33,7 @@ FAULTS = ("stopped", "killed", "frozen", "machine lost", "cut off", "disk hung",
 FAULT_SECONDS = 12
 PROMISED_SECONDS = 5
 STOPS = 20
-# Those of a group run at the same time.
-STOP_GROUPS = (("client port", "150 ms"), ("--port", "TLS"), ("busy machine",))
+STOP_ROWS = ("client port", "150 ms", "--port", "TLS", "busy machine")
 
 
 class Table:
@@ -179,7 +178,8 @@ def faults(session: Session) -> str:
 
 def stops(session: Session) -> str:
     """20 planned stops under etcd's Go client and jetcd: also at 150 ms, on --port, with TLS, and on a busy machine."""
-    table = Table(session, session.chosen(row for group in STOP_GROUPS for row in group), ETCD_CLIENTS)
+    rows = session.chosen(STOP_ROWS)
+    table = Table(session, rows, ETCD_CLIENTS)
 
     def run(row: str, cluster: Cluster) -> None:
         with contextlib.ExitStack() as undo:
@@ -194,13 +194,9 @@ def stops(session: Session) -> str:
                 await_ready(node)
             table.add(cluster, row, applications.close(), is_planned=True)
 
-    for group in filter(None, map(session.chosen, STOP_GROUPS)):
-        with contextlib.ExitStack() as undo:
-            runs: list[Callable[[], None]] = []
-            for row in group:
-                clusters = undo.enter_context(session.clusters(*OPTIONS, spare=1, tls=row == "TLS"))
-                runs += (partial(run, row, cluster) for cluster in clusters)
-            together(*runs)
+    for row in rows:
+        with session.clusters(*OPTIONS, spare=1, tls=row == "TLS") as clusters:
+            each(clusters, partial(run, row))
     return str(table)
 
 
