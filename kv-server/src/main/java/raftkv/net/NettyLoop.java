@@ -111,6 +111,7 @@ public final class NettyLoop implements AutoCloseable {
   private final InboundControl inbound;
   private final List<ClientInterceptor> interceptors = new CopyOnWriteArrayList<>();
   private volatile @Nullable ServerChannel portListener;
+  private volatile boolean isWarmingUp;
   private volatile @Nullable HttpServer http;
   private volatile @Nullable MultiThreadIoEventLoopGroup ioGroup;
   private final @Nullable NodeTls tls;
@@ -180,9 +181,23 @@ public final class NettyLoop implements AutoCloseable {
             address,
             () -> {
               ServerChannel listener = listener(http, lane::newLoop);
+              if (isWarmingUp) {
+                listener.pipeline().addFirst(new EarlyConnections());
+              }
               portListener = listener;
               return listener;
             });
+  }
+
+  /** Makes other machines wait until {@link #endWarmUp}. Called before the server starts. */
+  public void beginWarmUp() {
+    isWarmingUp = true;
+  }
+
+  /** Serves the connections that have waited. Called after the server has started. */
+  public void endWarmUp() {
+    isWarmingUp = false;
+    Check.present(portListener, "--port is open").pipeline().remove(EarlyConnections.class);
   }
 
   /** The number of the client port's I/O threads. The other cores are for the loop and workers. */

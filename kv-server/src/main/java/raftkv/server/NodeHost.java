@@ -335,10 +335,12 @@ final class NodeHost implements Platform.Host {
     CallMetrics calls = startup.monitoring().calls;
     calls.register(api());
     calls.setWarmingUp(true);
+    netty.beginWarmUp();
     try {
       String host = NodeAddress.isWildcard(config.listen()) ? Addresses.LOOPBACK : config.listen();
       api().start(netty.channelTo(config.self(), new NodeAddress(host, config.port())));
       calls.setWarmingUp(false);
+      netty.endWarmUp();
       listens = true;
     } catch (IOException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
