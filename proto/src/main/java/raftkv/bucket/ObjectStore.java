@@ -10,11 +10,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Object storage such as S3. Thread-safe. An object appears whole or not at all. Every call has a
- * time limit, and a failure's message names the object but no credentials.
+ * Object storage such as S3. Thread-safe. An object appears whole or not at all. A call retries a
+ * temporary failure for minutes, unless its thread is interrupted. A failure's message names the
+ * object and the reason, but no credentials.
  */
 public interface ObjectStore {
   /** An object, or a directory, whose name ends with a slash. */
@@ -49,11 +51,20 @@ public interface ObjectStore {
   /** The same for a file of any size. */
   void put(BucketUrl object, Path file) throws IOException;
 
+  /**
+   * The same, with progress reports.
+   *
+   * @param progress receives the number of bytes since its last call
+   */
+  default void put(BucketUrl object, Path file, LongConsumer progress) throws IOException {
+    put(object, file);
+  }
+
   /** Whether the object exists, and has the file's checksum. */
   boolean holds(BucketUrl object, Path file) throws IOException;
 
   /**
-   * Downloads an object into a new file.
+   * Downloads an object into a new file, which gets the object's modification time.
    *
    * @param progress receives the number of bytes since its last call
    * @return false if there is no such object
@@ -62,6 +73,9 @@ public interface ObjectStore {
 
   /** Succeeds also if there is no such object. */
   void delete(BucketUrl object) throws IOException;
+
+  /** Sets who is told, now and then, why a call is being retried. */
+  default void reportRetries(Consumer<String> notes) {}
 
   /**
    * Loads the S3 client. Its jars are on no class path, so other commands never open them. They are
