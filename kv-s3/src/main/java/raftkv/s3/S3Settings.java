@@ -1,108 +1,110 @@
 package raftkv.s3;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.URI;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.security.GeneralSecurityException;
-import java.security.KeyStore;
-import java.security.cert.Certificate;
-import java.security.cert.CertificateException;
-import java.security.cert.CertificateFactory;
+import java.net.URISyntaxException;
 import java.time.Duration;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.TrustManagerFactory;
-import org.jspecify.annotations.Nullable;
+import java.util.Optional;
 import raftkv.bucket.ObjectStore;
-import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
+import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.regions.providers.AwsRegionProvider;
+import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /**
- * Configures the client from the variables that AWS's own tools use. The SDK finds the credentials,
- * and renews those that expire. Its standard retries back off when the server throttles.
+ * Configures the client as the AWS CLI would be. The SDK finds the endpoint, the region and the
+ * credentials, renews those that expire, and follows a bucket to its region.
  */
 public final class S3Settings implements ObjectStore.Provider {
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
-
-  /** A socket has no limit for writes. This one lets a part pass at 30 kB/s. */
+  /** A socket has no limit for writes. This one lets a part or range pass at 30 kB/s. */
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofMinutes(5);
+
+  private static final String ENDPOINT =
+      "https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+])(:\\d{1,5})?(/[\\w./-]*)?";
+
+  /** Without the value, which may contain a password. */
+  private static final String INVALID_ENDPOINT =
+      "AWS_ENDPOINT_URL, or the profile's endpoint_url, must have the form https://HOST:PORT";
 
   @Override
   public ObjectStore open() throws IOException {
-    URI endpoint = endpoint();
-    UrlConnectionHttpClient.Builder http =
-        UrlConnectionHttpClient.builder()
-            .connectionTimeout(CONNECT_TIMEOUT)
-            .socketTimeout(READ_TIMEOUT);
-    String authorities = variable("AWS_CA_BUNDLE", "");
-    if (!authorities.isEmpty()) {
-      TrustManager[] trust = trust(authorities);
-      http.tlsTrustManagersProvider(() -> trust);
+    HttpSettings.install();
+    adoptDefaultRegion();
+    Reasons reasons = new Reasons(Variables.SYSTEM);
+    boolean isCustom;
+    try {
+      isCustom = SdkClassLoader.call(S3Settings::hasCustomEndpoint);
+    } catch (RuntimeException invalid) {
+      throw new IOException(reasons.of(invalid), invalid);
     }
-    return new S3Store(() -> client(endpoint, http));
+    Retries retries = new Retries(System::nanoTime, reasons);
+    return new S3Store(() -> client(isCustom, retries, reasons), retries, reasons);
+  }
+
+  /** The CLI's variable for the region, which the SDK does not know. */
+  private static void adoptDefaultRegion() {
+    String region = Variables.SYSTEM.first("AWS_REGION", "AWS_DEFAULT_REGION");
+    if (!region.isEmpty()) {
+      System.getProperties().putIfAbsent(SdkSystemSetting.AWS_REGION.property(), region);
+    }
+  }
+
+  /** Asks a client that sends no request. Building it also checks the other settings. */
+  private static boolean hasCustomEndpoint() throws IOException {
+    Optional<URI> endpoint;
+    try (S3Client unused =
+        S3Client.builder()
+            .region(Region.US_EAST_1)
+            .credentialsProvider(AnonymousCredentialsProvider.create())
+            .build()) {
+      endpoint = unused.serviceClientConfiguration().endpointOverride();
+    } catch (RuntimeException invalid) {
+      throw Reasons.isCausedBy(invalid, URISyntaxException.class)
+          ? new IllegalArgumentException(INVALID_ENDPOINT)
+          : invalid;
+    }
+    if (endpoint.filter(url -> !url.toString().matches(ENDPOINT)).isPresent()) {
+      throw new IOException(INVALID_ENDPOINT);
+    }
+    return endpoint.isPresent();
   }
 
   /** Many compatible servers reject the SDK's newer checksums, which come in chunked trailers. */
-  private static S3Client client(@Nullable URI endpoint, UrlConnectionHttpClient.Builder http) {
-    S3ClientBuilder client =
-        S3Client.builder()
-            .httpClientBuilder(http)
-            .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-            .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-            .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-            .overrideConfiguration(
-                calls ->
-                    calls
-                        .apiCallAttemptTimeout(ATTEMPT_TIMEOUT)
-                        .retryStrategy(AwsRetryStrategy.standardRetryStrategy()));
-    if (endpoint != null) {
-      String region = variable("AWS_REGION", Region.US_EAST_1.id());
-      client.endpointOverride(endpoint).forcePathStyle(true).region(Region.of(region));
-    }
-    return client.build();
+  private static S3Client client(boolean isCustom, Retries retries, Reasons reasons) {
+    DefaultCredentialsProvider credentials = DefaultCredentialsProvider.builder().build();
+    return S3Client.builder()
+        .credentialsProvider(() -> reasons.hide(credentials.resolveCredentials()))
+        .region(region(isCustom))
+        .crossRegionAccessEnabled(true)
+        .forcePathStyle(isCustom)
+        .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
+        .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
+        .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
+        .overrideConfiguration(
+            calls -> calls.apiCallAttemptTimeout(ATTEMPT_TIMEOUT).retryStrategy(retries))
+        .build();
   }
 
-  /** An invalid one is not printed, because it may contain a password. */
-  private static @Nullable URI endpoint() throws IOException {
-    String text = variable("AWS_ENDPOINT_URL_S3", variable("AWS_ENDPOINT_URL", ""));
-    if (text.isEmpty()) {
-      return null;
+  /** The region of an EC2 instance says nothing about another server, and takes seconds to miss. */
+  private static Region region(boolean isCustom) {
+    AwsRegionProvider regions =
+        isCustom
+            ? new AwsRegionProviderChain(
+                new SystemSettingsRegionProvider(), new AwsProfileRegionProvider())
+            : new DefaultAwsRegionProviderChain();
+    try {
+      return regions.getRegion();
+    } catch (SdkClientException none) {
+      return Region.US_EAST_1;
     }
-    if (!text.matches("https?://([A-Za-z0-9.-]+|\\[[0-9A-Fa-f:.]+])(:\\d{1,5})?(/[\\w./-]*)?")) {
-      throw new IOException("AWS_ENDPOINT_URL must have the form https://HOST:PORT");
-    }
-    return URI.create(text);
-  }
-
-  private static TrustManager[] trust(String file) throws IOException {
-    try (InputStream in = Files.newInputStream(Path.of(file))) {
-      KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-      store.load(null, null);
-      for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-        store.setCertificateEntry("ca" + store.size(), each);
-      }
-      if (store.size() == 0) {
-        throw new CertificateException("it is empty");
-      }
-      TrustManagerFactory factory =
-          TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      factory.init(store);
-      return factory.getTrustManagers();
-    } catch (IOException | GeneralSecurityException unusable) {
-      throw new IOException(
-          "AWS_CA_BUNDLE: " + file + " is not a readable file of PEM certificates", unusable);
-    }
-  }
-
-  private static String variable(String name, String otherwise) {
-    String value = System.getenv(name);
-    return value == null || value.isBlank() ? otherwise : value.strip();
   }
 }

@@ -1,35 +1,36 @@
 package raftkv.s3;
 
 import java.io.ByteArrayInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.HttpURLConnection;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileTime;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
-import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
-import software.amazon.awssdk.core.ResponseInputStream;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
-import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
@@ -50,23 +51,26 @@ final class S3Store implements ObjectStore {
   private static final int PART_BYTES = 8 << 20;
 
   private static final int MAX_PARTS = 10_000;
-  private static final int BUFFER_BYTES = 64 << 10;
 
-  /** A download resumes until this many attempts in a row have brought nothing. */
-  private static final int MAX_IDLE_ATTEMPTS = 3;
+  /** Cleaning up must not wait out an outage too. */
+  private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
   private final Supplier<S3Client> clients;
+  private final Retries retries;
+  private final Reasons reasons;
   private @Nullable S3Client client;
 
   private interface Call<T> {
     T make(S3Client s3) throws IOException;
   }
 
-  S3Store(Supplier<S3Client> clients) {
+  S3Store(Supplier<S3Client> clients, Retries retries, Reasons reasons) {
     this.clients = clients;
+    this.retries = retries;
+    this.reasons = reasons;
   }
 
-  /** Built late, because the search for a region can fail for a while like any request. */
+  /** Built late, because the search for a region may ask the machine's metadata service. */
   private synchronized S3Client client() {
     if (client == null) {
       client = clients.get();
@@ -74,43 +78,20 @@ final class S3Store implements ObjectStore {
     return client;
   }
 
-  /** The SDK finds its other modules through the thread's class loader. */
   private <T> T call(String verb, BucketUrl url, Call<T> call) throws IOException {
-    Thread thread = Thread.currentThread();
-    ClassLoader callers = thread.getContextClassLoader();
-    thread.setContextClassLoader(S3Store.class.getClassLoader());
     try {
-      return call.make(client());
-    } catch (SdkException | UncheckedIOException | IllegalArgumentException failed) {
-      throw new IOException("cannot " + verb + " " + url + ": " + describe(failed), failed);
-    } finally {
-      thread.setContextClassLoader(callers);
+      return SdkClassLoader.call(() -> call.make(client()));
+    } catch (SdkException
+        | UncheckedIOException
+        | IllegalArgumentException
+        | IllegalStateException failed) {
+      throw new IOException("cannot " + verb + " " + url + ": " + reasons.of(failed), failed);
     }
   }
 
-  private static String describe(RuntimeException failure) {
-    String message = String.valueOf(failure.getMessage());
-    if (failure instanceof S3Exception refused) {
-      AwsErrorDetails details = refused.awsErrorDetails();
-      String code = details == null ? null : details.errorCode();
-      return switch (Objects.requireNonNullElse(code, "")) {
-        case "" -> "HTTP status " + refused.statusCode();
-        case "NoSuchBucket" -> "the bucket does not exist";
-        case "AccessDenied" -> "access denied: check the permissions of the credentials";
-        // The server's text may repeat parts of the request, such as a session token.
-        case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "ExpiredToken" ->
-            "the credentials are wrong or have expired (" + code + ")";
-        default -> code + ": " + Objects.requireNonNull(details).errorMessage();
-      };
-    } else if (message.startsWith("Unable to load credentials")) {
-      return "found no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a role";
-    } else if (message.startsWith("Unable to load region")) {
-      return "found no region: set AWS_REGION";
-    }
-    // Java prints an invalid header with its value.
-    return message.contains("message header")
-        ? "the credentials contain a character that HTTP does not allow"
-        : message;
+  @Override
+  public void reportRetries(Consumer<String> notes) {
+    retries.reportTo(notes);
   }
 
   @Override
@@ -169,8 +150,15 @@ final class S3Store implements ObjectStore {
 
   @Override
   public void put(BucketUrl object, Path file) throws IOException {
+    put(object, file, bytes -> {});
+  }
+
+  @Override
+  public void put(BucketUrl object, Path file, LongConsumer progress) throws IOException {
     if (Files.size(file) <= PART_BYTES) {
-      put(object, Files.readAllBytes(file));
+      byte[] bytes = Files.readAllBytes(file);
+      put(object, bytes);
+      progress.accept(bytes.length);
       return;
     }
     call(
@@ -182,7 +170,7 @@ final class S3Store implements ObjectStore {
               s3.createMultipartUpload(to -> to.bucket(object.bucket()).key(object.key()))
                   .uploadId();
           try {
-            return putParts(s3, object, id, file);
+            return putParts(s3, object, id, file, progress);
           } catch (IOException | RuntimeException failed) {
             abort(s3, object, id);
             throw failed;
@@ -190,7 +178,8 @@ final class S3Store implements ObjectStore {
         });
   }
 
-  private static boolean putParts(S3Client s3, BucketUrl object, String id, Path file)
+  private static boolean putParts(
+      S3Client s3, BucketUrl object, String id, Path file, LongConsumer progress)
       throws IOException {
     Checksums sums = new Checksums();
     List<CompletedPart> parts = new ArrayList<>();
@@ -210,17 +199,34 @@ final class S3Store implements ObjectStore {
                 .build();
         String tag = s3.uploadPart(request, bodyOf(part)).eTag();
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
+        progress.accept(part.length);
       }
     }
-    String tag =
-        s3.completeMultipartUpload(
-                to ->
-                    to.bucket(object.bucket())
-                        .key(object.key())
-                        .uploadId(id)
-                        .multipartUpload(upload -> upload.parts(parts)))
-            .eTag();
-    return confirm(s3, object, tag, sums);
+    return confirm(s3, object, complete(s3, object, id, parts), sums);
+  }
+
+  /** Returns the object's ETag. */
+  private static String complete(
+      S3Client s3, BucketUrl object, String id, List<CompletedPart> parts) {
+    try {
+      return s3.completeMultipartUpload(
+              to ->
+                  to.bucket(object.bucket())
+                      .key(object.key())
+                      .uploadId(id)
+                      .multipartUpload(upload -> upload.parts(parts)))
+          .eTag();
+    } catch (S3Exception refused) {
+      // If a response was lost, its retry no longer finds the upload.
+      if (refused.statusCode() == HttpURLConnection.HTTP_NOT_FOUND && refused.numAttempts() > 1) {
+        return tagOf(s3, object);
+      }
+      throw refused;
+    }
+  }
+
+  private static String tagOf(S3Client s3, BucketUrl object) {
+    return s3.headObject(of -> of.bucket(object.bucket()).key(object.key())).eTag();
   }
 
   private static int partBytes(Path file) throws IOException {
@@ -231,20 +237,29 @@ final class S3Store implements ObjectStore {
   private static void abortUploads(S3Client s3, BucketUrl object) {
     try {
       for (MultipartUpload upload :
-          s3.listMultipartUploads(in -> in.bucket(object.bucket()).prefix(object.key()))
+          s3.listMultipartUploads(
+                  in ->
+                      in.bucket(object.bucket())
+                          .prefix(object.key())
+                          .overrideConfiguration(call -> call.apiCallTimeout(CLEANUP_TIMEOUT)))
               .uploads()) {
         if (upload.key().equals(object.key())) {
           abort(s3, object, upload.uploadId());
         }
       }
-    } catch (S3Exception notPermitted) {
+    } catch (S3Exception | ApiCallTimeoutException refused) {
       // The bucket's lifecycle rule has to remove them.
     }
   }
 
   private static void abort(S3Client s3, BucketUrl object, String id) {
     try {
-      s3.abortMultipartUpload(of -> of.bucket(object.bucket()).key(object.key()).uploadId(id));
+      s3.abortMultipartUpload(
+          of ->
+              of.bucket(object.bucket())
+                  .key(object.key())
+                  .uploadId(id)
+                  .overrideConfiguration(call -> call.apiCallTimeout(CLEANUP_TIMEOUT)));
     } catch (SdkException failed) {
       // The next upload of this object tries again.
     }
@@ -270,7 +285,8 @@ final class S3Store implements ObjectStore {
       return true;
     }
     MessageDigest stored = md5();
-    download(s3, object, new DigestOutputStream(OutputStream.nullOutputStream(), stored), n -> {});
+    Download.copy(
+        s3, object, new DigestOutputStream(OutputStream.nullOutputStream(), stored), n -> {});
     return MessageDigest.isEqual(stored.digest(), sums.whole.digest());
   }
 
@@ -290,8 +306,7 @@ final class S3Store implements ObjectStore {
         object,
         s3 -> {
           try {
-            String tag = s3.headObject(of -> of.bucket(object.bucket()).key(object.key())).eTag();
-            return matches(s3, object, tag, sums);
+            return matches(s3, object, tagOf(s3, object), sums);
           } catch (NoSuchKeyException absent) {
             return false;
           }
@@ -300,57 +315,32 @@ final class S3Store implements ObjectStore {
 
   @Override
   public boolean get(BucketUrl object, Path file, LongConsumer progress) throws IOException {
-    boolean exists = false;
-    try (OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW)) {
-      exists =
-          call(
-              "read",
-              object,
-              s3 -> {
-                try {
-                  download(s3, object, out, progress);
-                  return true;
-                } catch (NoSuchKeyException absent) {
-                  return false;
-                }
-              });
-    } finally {
-      if (!exists) {
-        Files.deleteIfExists(file);
-      }
-    }
-    return exists;
+    return call(
+        "read",
+        object,
+        s3 -> {
+          try {
+            download(s3, object, file, progress);
+            return true;
+          } catch (NoSuchKeyException absent) {
+            return false;
+          }
+        });
   }
 
-  /** The SDK retries a request, but not a body that breaks off. That continues where it ended. */
-  private static void download(
-      S3Client s3, BucketUrl object, OutputStream out, LongConsumer progress) throws IOException {
-    byte[] buffer = new byte[BUFFER_BYTES];
-    long done = 0;
-    for (int idle = 0; idle < MAX_IDLE_ATTEMPTS; idle++) {
-      String range = done == 0 ? null : "bytes=" + done + "-";
-      ResponseInputStream<GetObjectResponse> in =
-          s3.getObject(of -> of.bucket(object.bucket()).key(object.key()).range(range));
-      long end = done + Objects.requireNonNullElse(in.response().contentLength(), 0L);
-      try (in) {
-        for (int length; (length = readOrEnd(in, buffer)) > 0; idle = 0) {
-          out.write(buffer, 0, length);
-          done += length;
-          progress.accept(length);
-        }
-      }
-      if (done >= end) {
-        return;
-      }
+  /** Leaves no file if it fails. */
+  private static void download(S3Client s3, BucketUrl object, Path file, LongConsumer progress)
+      throws IOException {
+    OutputStream out = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW);
+    Instant modified;
+    try (out) {
+      modified = Download.copy(s3, object, out, progress);
+    } catch (IOException | RuntimeException failed) {
+      Files.deleteIfExists(file);
+      throw failed;
     }
-    throw new EOFException("cannot read " + object + ": it breaks off after " + done + " bytes");
-  }
-
-  private static int readOrEnd(InputStream in, byte[] buffer) {
-    try {
-      return in.read(buffer);
-    } catch (IOException broken) {
-      return -1;
+    if (modified != null) {
+      Files.setLastModifiedTime(file, FileTime.from(modified));
     }
   }
 
