@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import raftkv.admin.ToolArguments.Wrong;
@@ -90,11 +91,20 @@ record ArchiveOptions(
     return scratch == null ? otherwise : scratch;
   }
 
+  /** The option that chooses a point in an archive; null if none is given. */
+  @Nullable String pointOption() {
+    return until != null ? UNTIL : end != 0 ? END : null;
+  }
+
   /** Throws if a point was chosen for a source that has only one state. */
   void rejectPoints(Path source) throws Wrong {
-    ToolArguments.check(
-        until == null && end == 0 && cluster == null,
-        (until != null ? UNTIL : end != 0 ? END : CLUSTER)
-            + (" needs an archive from 'kv-cli backup --follow', and " + source + " is not one"));
+    if (pointOption() != null || cluster != null) {
+      throw needsArchive(Objects.requireNonNullElse(pointOption(), CLUSTER), source);
+    }
+  }
+
+  static Wrong needsArchive(String option, Object source) {
+    return new Wrong(
+        option + " needs an archive from 'kv-cli backup --follow', and " + source + " is not one");
   }
 }

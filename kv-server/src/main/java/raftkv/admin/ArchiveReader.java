@@ -7,7 +7,9 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
 import raftkv.archive.ArchiveException;
@@ -24,6 +26,10 @@ import raftkv.errors.StorageFailure;
  * that an older base or the parts of a merged segment take its place.
  */
 final class ArchiveReader {
+  /** Precedes the list of a source's clusters. */
+  static final String CHOOSE =
+      ". Choose the one whose data you need; the highest indexes may be those of a rehearsal:";
+
   private final Path directory;
   private final @Nullable String cluster;
   private final Archive.@Nullable Remote remote;
@@ -93,7 +99,7 @@ final class ArchiveReader {
             .filter(each -> each.lastIndex() > base.index() && each.firstIndex() <= index + 1)
             .toList();
     if (remote != null) {
-      download(base, log, index);
+      download(remote, base, log, index);
     }
     progress.begin("checking the archive", bytesOf(base, log));
     check(base.path(), () -> base.verify(progress::advance));
@@ -105,27 +111,29 @@ final class ArchiveReader {
 
   /**
    * The newest log comes first, because a running archiver soon replaces it. One more segment on
-   * each side has the marks around the index.
+   * each side has the marks around the index, which are only reported.
    */
-  private void download(Base base, List<Segment> log, long index) {
+  private void download(Archive.Remote source, Base base, List<Segment> log, long index) {
     List<Path> files = new ArrayList<>(log.stream().map(Segment::path).toList());
     Collections.reverse(files);
     files.add(base.path());
-    archive.log().stream()
-        .filter(each -> each.lastIndex() <= index)
-        .reduce((older, newer) -> newer)
-        .ifPresent(before -> files.add(before.path()));
-    archive.log().stream()
-        .filter(each -> each.firstIndex() > index + 1)
-        .findFirst()
-        .ifPresent(after -> files.add(after.path()));
     progress.begin("downloading", bytesOf(base, log));
-    for (Path file : files) {
-      try {
-        archive.fetch(file);
-      } catch (IOException damaged) {
-        suspects.add(String.valueOf(file.getFileName()));
-      }
+    files.forEach(this::fetch);
+    Stream.of(
+            archive.log().stream()
+                .filter(each -> each.lastIndex() <= index)
+                .reduce((older, newer) -> newer),
+            archive.log().stream().filter(each -> each.firstIndex() > index + 1).findFirst())
+        .flatMap(Optional::stream)
+        .filter(neighbor -> source.tryFetch(neighbor.name()))
+        .forEach(neighbor -> fetch(neighbor.path()));
+  }
+
+  private void fetch(Path file) {
+    try {
+      archive.fetch(file);
+    } catch (IOException damaged) {
+      suspects.add(String.valueOf(file.getFileName()));
     }
   }
 
@@ -164,7 +172,7 @@ final class ArchiveReader {
     StringBuilder text = new StringBuilder(directory.toString());
     text.append(
         cluster == null ? " has the files of several clusters" : " has no cluster " + cluster);
-    text.append(". Choose one; a restored cluster has higher indexes than its source:");
+    text.append(CHOOSE);
     for (String id : ids) {
       text.append("\n  " + ArchiveOptions.CLUSTER + " " + id + "  " + summary(archive.of(id)));
     }
@@ -178,11 +186,13 @@ final class ArchiveReader {
     String indexes =
         "indexes " + archive.chains().get(0).base().index() + " to " + archive.endIndex();
     try {
-      List<Archive.Range> ranges = archive.ranges();
-      Mark last = ranges.get(ranges.size() - 1).lastMark();
-      return indexes + (last == null ? "" : ", until " + RestorePoint.timeOf(last));
-    } catch (ArchiveException damage) {
-      return indexes + "; " + damage.getMessage();
+      Mark last = archive.lastMark();
+      return indexes
+          + (last == null
+              ? ", no write with a time after its base"
+              : ", newest write at " + RestorePoint.timeOf(last));
+    } catch (ArchiveException | StorageFailure unreadable) {
+      return indexes + "; " + unreadable.getMessage();
     }
   }
 }

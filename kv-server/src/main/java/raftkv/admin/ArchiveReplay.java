@@ -11,6 +11,7 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.MalformedEntry;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.EntryCodec;
+import raftkv.ports.StateHash;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.LogEntry;
@@ -52,6 +53,8 @@ final class ArchiveReplay implements AutoCloseable {
   private long loadNanos;
   private @Nullable Mark before;
   private @Nullable Mark after;
+  private @Nullable Mark reached;
+  private StateHash targetHash = StateHash.EMPTY;
 
   /** Ends the reading of the log early. */
   private static final class Complete extends IOException {
@@ -188,6 +191,7 @@ final class ArchiveReplay implements AutoCloseable {
     if (applied.index() == target) {
       state = (KvCapture) machine.captureState();
       position = applied;
+      targetHash = state.hash();
       targetAuth = machine.auth();
     }
     if (applied.index() == newest) {
@@ -201,6 +205,9 @@ final class ArchiveReplay implements AutoCloseable {
         throw diverged(mark.index(), "state hash mismatch");
       }
       confirmedIndex = mark.index();
+    }
+    if (mark.hasTime() && mark.index() >= target && reached == null) {
+      reached = mark;
     }
     if (mark.hasTime() && mark.index() <= target) {
       before = mark;
@@ -243,6 +250,15 @@ final class ArchiveReplay implements AutoCloseable {
   /** The first time mark after the target. */
   @Nullable Mark markAfter() {
     return after;
+  }
+
+  /** The first time mark of the chain at or after the target. */
+  @Nullable Mark markReached() {
+    return reached;
+  }
+
+  StateHash targetHash() {
+    return targetHash;
   }
 
   /** The machine, which is at or after the target. */

@@ -32,7 +32,6 @@ final class ArchiveSource implements RestoreSource {
   private final ArchiveReplay replay;
   private final AuthState auth;
   private final List<String> report = new ArrayList<>();
-  private StateHash hash = StateHash.EMPTY;
 
   /** The target's state, if it is exported. The machine may be past the target. */
   private @Nullable KvCapture taken;
@@ -129,9 +128,6 @@ final class ArchiveSource implements RestoreSource {
               + ", which cannot hold the users of the archive's end: choose a later index, or add "
               + EtcdSnapshot.WITHOUT_USERS);
     }
-    HashSum users = new HashSum();
-    auth.addTo(users);
-    hash = state.hash().plus(users.value());
     machine().release();
     NewBeginning beginning = new NewBeginning(state, entry -> selection.select(entry, level));
     beginning.replaceUsers(auth);
@@ -152,7 +148,14 @@ final class ArchiveSource implements RestoreSource {
 
   @Override
   public StateHash hash() {
-    return hash;
+    HashSum users = new HashSum();
+    auth.addTo(users);
+    return replay.targetHash().plus(users.value());
+  }
+
+  @Override
+  public LastWrite lastWrite(Path source) throws IOException {
+    return point.lastWrite(replay);
   }
 
   @Override

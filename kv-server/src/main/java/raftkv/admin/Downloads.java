@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,7 +36,8 @@ import raftkv.storage.io.QuietCleanup;
  * downloaded into a scratch directory with the bucket's layout, which is deleted at the end.
  *
  * <p>A failure of the bucket ends the tool. It is never taken for a missing or damaged file,
- * because an older state would then be offered.
+ * because an older state would then be offered. Only an object that the result does not depend on
+ * may be unreadable, with a warning.
  */
 final class Downloads implements AutoCloseable {
   private final ObjectStore.Provider stores;
@@ -56,12 +58,24 @@ final class Downloads implements AutoCloseable {
    */
   Input resolve(String word, ArchiveOptions options, Path defaultScratch, Progress progress)
       throws ToolArguments.Wrong {
+    return resolve(word, options, defaultScratch, progress, opened -> {});
+  }
+
+  /** The same, with a check of the bucket that precedes all downloads. */
+  Input resolve(
+      String word,
+      ArchiveOptions options,
+      Path defaultScratch,
+      Progress progress,
+      Consumer<Copy> check)
+      throws ToolArguments.Wrong {
     if (!BucketUrl.isUrl(word)) {
       return new Input(ToolArguments.path(word), options);
     }
     Copy opened = open(word, options.scratchOr(defaultScratch), progress);
     String id = opened.choose(options.cluster());
-    Input input = opened.input(id, options);
+    check.accept(opened);
+    Input input = opened.input(id, options, options.pointOption());
     if (input.options().remote() != null && options.until() == null) {
       opened.refuseOutdatedArchive(id);
     }
@@ -73,28 +87,32 @@ final class Downloads implements AutoCloseable {
    * earlier cluster is skipped if its backups have expired.
    *
    * @param needsOne whether several clusters are an error
+   * @param archiveOption an option that was given, and needs an archive; else null
    */
   List<Input> resolveAll(
       String word,
       ArchiveOptions options,
       boolean needsOne,
-      Progress progress,
-      Consumer<String> notes)
+      @Nullable String archiveOption,
+      Progress progress)
       throws ToolArguments.Wrong {
     if (!BucketUrl.isUrl(word)) {
       return List.of(new Input(ToolArguments.path(word), options));
     }
     Copy opened = open(word, Objects.requireNonNull(options.scratch()), progress);
-    if (needsOne || opened.named != null || options.cluster() != null) {
-      return List.of(opened.input(opened.choose(options.cluster()), options));
+    if (needsOne
+        || opened.named != null
+        || options.cluster() != null
+        || opened.clusterIds.size() == 1) {
+      return List.of(opened.input(opened.choose(options.cluster()), options, archiveOption));
     }
     List<String> ids = opened.byIndex();
     List<Input> inputs = new ArrayList<>();
     for (String id : ids) {
       if (id.equals(ids.get(ids.size() - 1)) || opened.hasBackup(id)) {
-        inputs.add(opened.input(id, options));
+        inputs.add(opened.input(id, options, null));
       } else {
-        notes.accept(
+        progress.note(
             "warning: skipping " + opened.root.child(id) + ", which has no base or backup");
       }
     }
@@ -115,6 +133,7 @@ final class Downloads implements AutoCloseable {
     } catch (IllegalArgumentException | IOException invalid) {
       throw new ToolArguments.Wrong(String.valueOf(invalid.getMessage()));
     }
+    store.reportRetries(progress::note);
     Copy opened = new Copy(store, url, scratch, progress);
     copy = opened;
     atExit.accept(this::close);
@@ -156,6 +175,9 @@ final class Downloads implements AutoCloseable {
     private final Progress progress;
     private final Path directory;
     private final List<String> clusterIds;
+
+    /** The objects that were done without, so that each is tried and reported once. */
+    private final Set<BucketUrl> skipped = new HashSet<>();
 
     /** The cluster, and the single backup, that the URL names; else null. */
     private final @Nullable String named;
@@ -219,7 +241,7 @@ final class Downloads implements AutoCloseable {
       }
       StringBuilder text = new StringBuilder(root.toString());
       text.append(id == null ? " has the copies of several clusters" : " has no cluster " + id);
-      text.append(". Choose one; a restored cluster has higher indexes than its source:");
+      text.append(ArchiveReader.CHOOSE);
       for (String each : byIndex()) {
         text.append("\n  " + root.child(each) + "  " + summary(each));
       }
@@ -228,11 +250,16 @@ final class Downloads implements AutoCloseable {
 
     private String summary(String id) {
       Cluster cluster = new Cluster(id);
+      String name = cluster.newestBackup();
+      String single = "newest single backup at " + FileName.timeOfBackup(name);
       if (cluster.highestIndex() == 0) {
-        return "single backups, up to " + cluster.newestBackup();
+        return name.isEmpty() ? "has no backup yet" : single;
       }
       try {
-        return ArchiveReader.summary(Archive.survey(cluster.path(), cluster, Set.of()));
+        return ArchiveReader.summary(Archive.survey(cluster.path(), cluster, Set.of()))
+            + (name.isEmpty() ? "" : "; " + single);
+      } catch (StorageFailure unreadable) {
+        return String.valueOf(unreadable.getMessage());
       } catch (IOException failed) {
         throw unavailable(failed);
       }
@@ -259,15 +286,18 @@ final class Downloads implements AutoCloseable {
       return cluster.hasBase() || !cluster.newestBackup().isEmpty();
     }
 
-    private Input input(String id, ArchiveOptions options) {
+    private Input input(String id, ArchiveOptions options, @Nullable String archiveOption)
+        throws ToolArguments.Wrong {
       Cluster cluster = new Cluster(id);
       Path path = cluster.path();
       if (backup == null && cluster.hasBase()) {
         return new Input(path, options.from(cluster));
       }
       String name = backup != null ? backup : cluster.newestBackup();
-      progress.begin("downloading " + name, 0);
-      if (name.isEmpty() || !cluster.download(name)) {
+      if (archiveOption != null && !name.isEmpty()) {
+        throw ArchiveOptions.needsArchive(archiveOption, root.child(id).child(name));
+      }
+      if (name.isEmpty() || !cluster.downloadBackup(name)) {
         throw new StorageFailure(
             ExitCode.UNAVAILABLE,
             root.child(id) + (name.isEmpty() ? " has no backup yet" : " has no " + name));
@@ -286,7 +316,6 @@ final class Downloads implements AutoCloseable {
         return;
       }
       long end = cluster.highestIndex();
-      progress.begin("downloading " + name, 0);
       if (cluster.indexOfBackup(name) > end) {
         throw new StorageFailure(
             ExitCode.USAGE,
@@ -337,8 +366,7 @@ final class Downloads implements AutoCloseable {
       /** The time of the archive's last write; 1970 if that is unknown. */
       Instant lastTime() {
         try {
-          List<Archive.Range> ranges = Archive.survey(path(), this, Set.of()).ranges();
-          Mark last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1).lastMark();
+          Mark last = Archive.survey(path(), this, Set.of()).lastMark();
           return Instant.ofEpochMilli(last == null ? 0 : last.timeMillis());
         } catch (IOException damaged) {
           // The tool reports it, if it needs that file.
@@ -351,7 +379,7 @@ final class Downloads implements AutoCloseable {
         Path file = path().resolve(name);
         try {
           try {
-            return download(name) ? Base.open(file).index() : 0;
+            return downloadBackup(name) ? Base.open(file).index() : 0;
           } finally {
             Files.deleteIfExists(file);
           }
@@ -396,7 +424,30 @@ final class Downloads implements AutoCloseable {
         }
       }
 
-      boolean download(String name) {
+      @Override
+      public boolean tryFetch(FileName name) {
+        BucketUrl object = root.child(id).child(name);
+        try {
+          if (!skipped.contains(object)) {
+            fetch(name);
+          }
+        } catch (StorageFailure unreadable) {
+          skipped.add(object);
+          progress.note(
+              "warning: continuing without a segment that is read only for its times: "
+                  + unreadable.getMessage());
+        }
+        return !skipped.contains(object);
+      }
+
+      boolean downloadBackup(String name) {
+        List<ObjectStore.Item> items = new ArrayList<>();
+        Copy.this.list(root.child(id), name, items::add);
+        progress.begin("downloading " + name, items.isEmpty() ? 0 : items.get(0).sizeBytes());
+        return download(name);
+      }
+
+      private boolean download(String name) {
         try {
           return store.get(root.child(id).child(name), path().resolve(name), progress::advance);
         } catch (IOException failed) {

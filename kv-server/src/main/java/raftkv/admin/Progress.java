@@ -48,6 +48,11 @@ final class Progress {
     }
   }
 
+  /** Prints a line at once. */
+  void note(String line) {
+    lines.accept(line);
+  }
+
   /** The clock, for a tool that reports how long it took. */
   long nowNanos() {
     return clock.getAsLong();

@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
@@ -46,15 +47,16 @@ final class Replacement implements AutoCloseable {
   private static final String LOCK = "lock";
 
   /** A digest of the command, one of the files that it wrote, and its {@link Result}, as lines. */
-  private static final String RECEIPT = "restored";
+  static final String RECEIPT = "restored";
 
   /**
    * What a command has done.
    *
    * @param text as it was printed
-   * @param source identifies the state that was read; empty for none, and from release 1.4.0
+   * @param origin null if it has read no source, and from release 1.4.0
+   * @param firstIndex the new cluster's; 0 without an origin
    */
-  record Result(String text, String source) {}
+  record Result(String text, @Nullable Origin origin, long firstIndex) {}
 
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
@@ -90,7 +92,9 @@ final class Replacement implements AutoCloseable {
     if (lines.size() < 3 || !lines.get(0).equals(digest(command))) {
       return null;
     }
-    return new Result(lines.get(2), lines.size() > 3 ? lines.get(3) : "");
+    return lines.size() > 4 && lines.get(4).matches("\\d{1,18}")
+        ? new Result(lines.get(2), Origin.parse(lines.get(3)), Long.parseLong(lines.get(4)))
+        : new Result(lines.get(2), null, 0);
   }
 
   /**
@@ -133,7 +137,11 @@ final class Replacement implements AutoCloseable {
   void commit(List<String> command, Result result) throws IOException {
     Path node = stage();
     Files.deleteIfExists(node.resolve(LOCK));
-    List<String> receipt = List.of(digest(command), digest(node), result.text(), result.source());
+    List<String> receipt = new ArrayList<>(List.of(digest(command), digest(node), result.text()));
+    Origin origin = result.origin();
+    if (origin != null) {
+      receipt.addAll(List.of(origin.line(), Long.toString(result.firstIndex())));
+    }
     Files.write(
         node.resolve(RECEIPT), receipt, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
     for (Path file : contents(node)) {

@@ -179,14 +179,41 @@ record RestorePoint(
     }
   }
 
+  /**
+   * The time of the target's write. At a base, the replay's first mark may be from the idle period
+   * after that write.
+   */
+  LastWrite lastWrite(ArchiveReplay replay) throws IOException {
+    Chain chain = chainFor(target);
+    boolean isAtBase = target == chain.base().index();
+    Mark previous = isAtBase ? markOfPreviousSegment() : null;
+    Mark reached = replay.markReached();
+    if (previous != null && previous.index() == target) {
+      return new LastWrite(previous.timeMillis(), true);
+    } else if (reached != null) {
+      return new LastWrite(reached.timeMillis(), reached.index() == target && !isAtBase);
+    }
+    return LastWrite.noLaterThan(
+        chain.segments().stream()
+            .filter(segment -> !isAtBase && segment.lastIndex() >= target)
+            .map(Segment::path)
+            .findFirst()
+            .orElse(chain.base().path()));
+  }
+
   /** Just after a base, the last mark is in a segment that the replay has not read. */
   private @Nullable Mark markBefore(ArchiveReplay replay) {
+    return replay.markBefore() != null ? replay.markBefore() : markOfPreviousSegment();
+  }
+
+  /** The mark at the end of the last segment that has no entry after the target. */
+  private @Nullable Mark markOfPreviousSegment() {
     Segment previous = null;
     for (Segment segment : archive.log()) {
       previous = segment.lastIndex() <= target ? segment : previous;
     }
-    if (replay.markBefore() != null || previous == null) {
-      return replay.markBefore();
+    if (previous == null) {
+      return null;
     }
     try {
       Mark last = previous.lastMark();

@@ -46,7 +46,17 @@ record RestoreRequest(
       boolean skipDamaged,
       boolean withoutUsers,
       boolean noChecksum,
-      boolean keepLeases) {}
+      boolean keepLeases) {
+    /** Throws if one is set that only an etcd snapshot takes. */
+    void rejectEtcdFlags() throws Wrong {
+      check(!noChecksum, EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
+    }
+
+    /** Throws if one is set that only a data directory takes. */
+    void rejectDirectoryFlags() throws Wrong {
+      check(!skipDamaged, SKIP_DAMAGED + " needs a data directory, not a backup");
+    }
+  }
 
   static final String USAGE =
       "kv-server restore FILE|URL --config CONF [--replace], or with --id N --data-dir DIR";
@@ -205,12 +215,16 @@ record RestoreRequest(
     private void complete(Surroundings.@Nullable ConfiguredNode node) throws Wrong {
       if (node != null) {
         check(
-            node.canRejoin() || members.contains(","),
+            node.canRejoin() || hasSeveralMembers(),
             "the node's configuration has 'peers' but no 'join', so empty nodes would not find the"
                 + " restored one: on every node, add 'join' with the addresses in 'peers'");
         id = id.isBlank() ? Integer.toString(node.id()) : id;
         directory = directory.isBlank() ? node.directory().toString() : directory;
       }
+    }
+
+    boolean hasSeveralMembers() {
+      return members.contains(",");
     }
 
     NodeId self() throws Wrong {

@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.StateHash;
 import raftkv.raft.LogPosition;
@@ -30,8 +29,8 @@ interface RestoreSource extends AutoCloseable {
     Path source = request.source();
     ForeignInput.reject(source, progress);
     boolean fromEtcd = EtcdSource.recognizes(source, progress);
-    if (request.flags().noChecksum() && !fromEtcd) {
-      throw new ToolArguments.Wrong(EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
+    if (!fromEtcd) {
+      request.flags().rejectEtcdFlags();
     }
     boolean fromArchive = request.archive().isArchive(source);
     if (!fromArchive) {
@@ -41,10 +40,7 @@ interface RestoreSource extends AutoCloseable {
       return DirectorySource.read(
           source, request.flags().uncommitted(), request.flags().skipDamaged(), progress, notes);
     }
-    if (request.flags().skipDamaged()) {
-      throw new ToolArguments.Wrong(
-          RestoreRequest.SKIP_DAMAGED + " needs a data directory, not a backup");
-    }
+    request.flags().rejectDirectoryFlags();
     if (fromArchive) {
       return ArchiveSource.read(request, progress, notes);
     }
@@ -56,10 +52,7 @@ interface RestoreSource extends AutoCloseable {
   /** The state. From level 3, its large values are available only through {@link #copyValues}. */
   KvStateMachine machine();
 
-  /**
-   * Identifies the source's contents. Called after {@link #beginning}, and before the machine gets
-   * the new state.
-   */
+  /** Identifies the source's contents. Called before the machine gets the new state. */
   default StateHash hash() {
     return machine().hash();
   }
@@ -83,6 +76,11 @@ interface RestoreSource extends AutoCloseable {
 
   /** The position of the last entry that is restored. */
   LogPosition last();
+
+  /** When that entry was written, as far as the source at this path tells. */
+  default LastWrite lastWrite(Path source) throws IOException {
+    return LastWrite.noLaterThan(source);
+  }
 
   /** The index from which the gap to the new cluster's indexes is counted. */
   default long endIndex() {

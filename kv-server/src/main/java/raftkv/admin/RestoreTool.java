@@ -68,17 +68,20 @@ final class RestoreTool {
         RestoreRequest.USAGE,
         () -> {
           RestoreRequest.Options options = RestoreRequest.Options.parse(arguments, configuration);
-          out.println(
+          Result result =
               options.isStaged()
                   ? replace(options, arguments, nowMillis)
-                  : restore(RestoreRequest.of(options, nowMillis), options, nowMillis, null)
-                      .text());
+                  : restore(RestoreRequest.of(options, nowMillis), options, nowMillis, null);
+          Origin origin = result.origin();
+          if (origin != null) {
+            note(origin.lastWrite().describe(nowMillis));
+          }
+          out.println(result.text());
           return ExitCode.CLEAN;
         });
   }
 
-  /** Returns the result. */
-  private String replace(RestoreRequest.Options options, List<String> words, long nowMillis)
+  private Result replace(RestoreRequest.Options options, List<String> words, long nowMillis)
       throws IOException, ToolArguments.Wrong {
     RestoreRequest request = options.join ? null : RestoreRequest.of(options, nowMillis);
     List<String> command = words.stream().filter(w -> !w.equals(RestoreRequest.AGAIN)).toList();
@@ -99,7 +102,7 @@ final class RestoreTool {
       if (request == null) {
         result =
             new Result(
-                "node " + self + " is empty, and joins the restored node when it starts", "");
+                "node " + self + " is empty, and joins the restored node when it starts", null, 0);
       } else if (repeated != null && hasReplacedSource(options, directory)) {
         result = repeated;
       } else {
@@ -113,7 +116,7 @@ final class RestoreTool {
       } else {
         replacement.commit(command, result);
       }
-      return result.text();
+      return result;
     }
   }
 
@@ -150,34 +153,70 @@ final class RestoreTool {
       @Nullable Result repeated)
       throws IOException, ToolArguments.Wrong {
     RestoreTarget.check(typed);
-    String word = options.sources.get(0);
-    RestoreRequest found =
-        typed.reading(downloads.resolve(word, typed.archive(), typed.defaultScratch(), progress));
+    RestoreRequest found = typed.reading(resolve(typed, options));
     try (downloads;
         RestoreSource source = RestoreSource.read(found, progress, this::note)) {
-      String state = source.last() + " " + source.endIndex() + " " + source.hash();
-      if (repeated != null) {
-        if (repeated.source().equals(state)) {
-          return repeated;
-        }
-        ToolArguments.check(
-            found.members().size() == 1,
-            "the source may have changed since this command restored it, and the other members"
-                + " must have the same data. To take its present data, restore all members with"
-                + (" another --cluster and "
-                    + RestoreRequest.REPLACE
-                    + "; otherwise, just start the node"));
-        note("replacing the earlier result of this command with the source's present data");
+      Origin origin = Origin.of(source, found.source());
+      UsedIndexes used = new UsedIndexes(found, source, downloads.copy());
+      if (repeated != null && isCurrent(repeated, origin, used, options)) {
+        return repeated;
       }
-      return new Result(write(found, source, options, nowMillis), state);
+      String text = write(found, source, used, options, nowMillis);
+      return new Result(text, origin, source.machine().appliedIndex());
     }
+  }
+
+  /** What can be refused without the data is refused before it is downloaded. */
+  private Downloads.Input resolve(RestoreRequest typed, RestoreRequest.Options options)
+      throws ToolArguments.Wrong {
+    String word = options.sources.get(0);
+    if (BucketUrl.isUrl(word)) {
+      typed.flags().rejectEtcdFlags();
+      typed.flags().rejectDirectoryFlags();
+    }
+    Consumer<Downloads.Copy> check =
+        options.gap == null ? UsedIndexes::requireWritable : copy -> {};
+    return downloads.resolve(word, typed.archive(), typed.defaultScratch(), progress, check);
+  }
+
+  /** Whether the earlier result of this command can stay. Throws if it must not be replaced. */
+  private boolean isCurrent(
+      Result earlier, Origin now, UsedIndexes used, RestoreRequest.Options options)
+      throws IOException, ToolArguments.Wrong {
+    Origin then = earlier.origin();
+    boolean isSame = then != null && now.hasSameData(then);
+    if (isSame && !used.isOvertaken(earlier.firstIndex())) {
+      return true;
+    }
+    if (then != null && now.endsBefore(then)) {
+      throw new ToolArguments.Wrong(
+          ("the source now ends at index " + now.endIndex() + ", but ended at " + then.endIndex())
+              + " when this command restored it. To keep the newer data, just start the node. To"
+              + (" take the older data, delete " + Path.of(options.directory, Replacement.RECEIPT))
+              + (" and restore with " + RestoreRequest.REPLACE));
+    }
+    String change =
+        isSame
+            ? "a later restore has taken higher indexes"
+            : "the source " + (then == null ? "may have" : "has") + " changed";
+    ToolArguments.check(
+        !options.hasSeveralMembers(),
+        (change + " since this command succeeded, and all members must have the same data. To")
+            + (" restore anew, restore all members with another --cluster and "
+                + RestoreRequest.REPLACE)
+            + "; otherwise, just start the node");
+    note(change + " since this command succeeded: replacing its result");
+    return false;
   }
 
   /** Returns the result. */
   private String write(
-      RestoreRequest found, RestoreSource source, RestoreRequest.Options options, long nowMillis)
+      RestoreRequest found,
+      RestoreSource source,
+      UsedIndexes used,
+      RestoreRequest.Options options,
+      long nowMillis)
       throws IOException, ToolArguments.Wrong {
-    UsedIndexes used = new UsedIndexes(found, source, downloads.copy());
     RestoreRequest request = used.withSafeGap(this::note);
     progress.begin("checking values", 0);
     RestoreSelection selection =

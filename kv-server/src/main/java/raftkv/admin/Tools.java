@@ -145,7 +145,7 @@ public final class Tools {
       Printer printer = new Printer(out, options.json ? Printer.Form.JSON : Printer.Form.TEXT);
       Tool tool =
           options instanceof VerifyOptions verify
-              ? verifyTool(path, verify, downloads, progress, errors, nowMillis)
+              ? verifyTool(path, verify, downloads, progress, nowMillis)
               : dumpTool(name, Path.of(path), progress);
       return tool.run(printer, progress);
     } catch (ToolArguments.Wrong wrong) {
@@ -167,12 +167,7 @@ public final class Tools {
   }
 
   private static Tool verifyTool(
-      String word,
-      VerifyOptions options,
-      Downloads downloads,
-      Progress progress,
-      Consumer<String> notes,
-      long nowMillis)
+      String word, VerifyOptions options, Downloads downloads, Progress progress, long nowMillis)
       throws IOException, ToolArguments.Wrong, Tool.WrongFile {
     Instant oldestWrite = null;
     if (options.maxAge != null) {
@@ -183,14 +178,16 @@ public final class Tools {
     }
     Path scratch = Path.of(options.scratch);
     ArchiveOptions archive = new ArchiveOptions(null, 0, scratch, options.cluster, null);
+    RestoreDrill drill = options.replay ? new RestoreDrill(scratch) : null;
+    String archiveOption = VerifyTool.archiveOption(drill, oldestWrite);
     List<Downloads.Input> inputs =
-        downloads.resolveAll(word, archive, oldestWrite != null, progress, notes);
+        downloads.resolveAll(word, archive, oldestWrite != null, archiveOption, progress);
     Downloads.Input first = inputs.get(0);
     rejectForeign(first.path(), progress);
     if (!first.options().isArchive(first.path())) {
       first.options().rejectPoints(first.path());
     }
-    return new VerifyTool(inputs, options.replay ? new RestoreDrill(scratch) : null, oldestWrite);
+    return new VerifyTool(inputs, drill, oldestWrite);
   }
 
   private static Tool dumpTool(String name, Path path, Progress progress)

@@ -30,6 +30,9 @@ import raftkv.os.OperatingSystem;
 final class UsedIndexes {
   private static final String RECORD = "[0-8]\\d{18}-[0-8]\\d{18}-[0-9a-f]{32}-[0-9a-f]{16}";
 
+  /** An empty object among the records. */
+  private static final String WRITE_CHECK = "write-check";
+
   private final RestoreRequest request;
   private final RestoreSource source;
   private final Downloads.@Nullable Copy copy;
@@ -55,6 +58,26 @@ final class UsedIndexes {
                     request.flags().withoutUsers(),
                     request.flags().keepLeases())
                 .toString());
+  }
+
+  /** Fails before any download if the bucket would refuse the record afterwards. */
+  static void requireWritable(Downloads.Copy copy) {
+    try {
+      copy.store.put(recordsOf(copy).child(WRITE_CHECK), new byte[0]);
+    } catch (IOException refused) {
+      throw needsGap(refused, DEFAULT_GAP);
+    }
+  }
+
+  private static StorageFailure needsGap(IOException refused, long leastGap) {
+    return new StorageFailure(
+        ExitCode.UNAVAILABLE,
+        (notRecorded(refused) + ". Allow that, or give an --index-gap that is larger than in any")
+            + (" earlier restore, and at least " + leastGap));
+  }
+
+  private static String notRecorded(IOException refused) {
+    return "the restore cannot be recorded: " + Downloads.describe(refused);
   }
 
   private @Nullable Path rootOf(Path path) {
@@ -83,6 +106,13 @@ final class UsedIndexes {
     long gap = ((used - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
     notes.accept("later indexes were used already: continuing after a gap of " + gap);
     return request.withGap(gap);
+  }
+
+  /** Whether another restore or cluster has since gone beyond the range that begins here. */
+  boolean isOvertaken(long firstIndex) throws IOException {
+    long lastIndex = firstIndex + DEFAULT_GAP - 1;
+    return highestOfOthers() > lastIndex
+        || records().stream().anyMatch(record -> lastOf(record) > lastIndex);
   }
 
   /** The highest index in the archives of other clusters, in neighboring directories. */
@@ -124,14 +154,11 @@ final class UsedIndexes {
     try {
       write(name, (description + "\n").getBytes(StandardCharsets.UTF_8));
     } catch (IOException refused) {
-      String what = "the restore cannot be recorded: " + Downloads.describe(refused);
       if (copy != null && !isGapGiven) {
-        throw new StorageFailure(
-            ExitCode.UNAVAILABLE,
-            (what + ". Allow that, or give an --index-gap that is larger than in any earlier")
-                + (" restore, and at least " + (firstIndex - source.endIndex())));
+        throw needsGap(refused, firstIndex - source.endIndex());
       }
-      notes.accept("warning: " + what + "; give a later restore a larger --index-gap");
+      notes.accept(
+          "warning: " + notRecorded(refused) + "; give a later restore a larger --index-gap");
       return;
     }
     // Of two restores that run at once, at least one sees the other's record now.

@@ -16,6 +16,7 @@ import raftkv.archive.Archive;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.boot.DirectoryRecovery;
+import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
@@ -60,17 +61,22 @@ record VerifyTool(
     implements Tool {
   static final String LOG = "segment-*";
 
+  /** The option that needs an archive; null if none is given. */
+  static @Nullable String archiveOption(
+      @Nullable RestoreDrill drill, @Nullable Instant oldestWrite) {
+    return drill != null ? "--replay" : oldestWrite != null ? "--max-age" : null;
+  }
+
   @Override
   public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
+    String option = archiveOption(drill, oldestWrite);
     for (Downloads.Input input : inputs) {
       Path path = input.path();
       if (input.options().isArchive(path)) {
         archive(input, printer, progress);
-      } else if (inputs.size() == 1 && (drill != null || oldestWrite != null)) {
+      } else if (inputs.size() == 1 && option != null) {
         throw new StorageFailure(
-            ExitCode.USAGE,
-            (drill != null ? "--replay" : "--max-age")
-                + (" needs an archive from 'kv-cli backup --follow', and " + path + " is not one"));
+            ExitCode.USAGE, Causes.message(ArchiveOptions.needsArchive(option, path)));
       } else if (Files.isDirectory(path)) {
         directory(path, printer, progress);
       } else {
@@ -86,17 +92,21 @@ record VerifyTool(
 
   private void archive(Downloads.Input input, Printer printer, Progress progress)
       throws IOException {
-    Archive all = check(input, progress);
+    // A drill runs every night, so it leaves a bucket's older chains where they are.
+    boolean isDrill = input.options().remote() != null && archiveOption(drill, oldestWrite) != null;
+    ArchiveReader.Query<List<Archive.Range>> ranges =
+        isDrill ? Archive::rangesWithRecentMarks : Archive::ranges;
+    Archive all = check(input, ranges, progress);
     List<String> ids = clustersToCheck(all, input.options());
     if (ids.size() == 1 && !ids.get(0).equals(all.clusterId())) {
       all = all.of(ids.get(0));
     }
     Set<Problem> printed = new HashSet<>();
     if (ids.size() < 2) {
-      cluster(all, printed, printer);
+      cluster(all, ranges, printed, printer);
     } else {
       for (String id : ids) {
-        cluster(all.of(id), printed, printer);
+        cluster(all.of(id), ranges, printed, printer);
       }
       warn(
           printer,
@@ -124,22 +134,22 @@ record VerifyTool(
     return chosen == null ? ids : List.of(chosen);
   }
 
-  private static Archive check(Downloads.Input input, Progress progress) throws IOException {
+  private static Archive check(
+      Downloads.Input input, ArchiveReader.Query<?> ranges, Progress progress) throws IOException {
     if (input.options().remote() == null) {
       progress.begin("checking the archive", Archive.sizeBytes(input.path()));
       return Archive.verify(input.path(), progress::advance);
     }
     ArchiveReader reader = new ArchiveReader(input.path(), input.options(), progress);
     reader.checkUpTo(reader.archive().highestIndex());
-    reader.ask(Archive::ranges);
+    reader.ask(ranges);
     return reader.archive();
   }
 
   /** Nothing in an archive marks its end, so only the time shows that its newest files are lost. */
   private static void checkAge(Archive archive, Instant oldestWrite, Printer printer)
       throws IOException {
-    List<Archive.Range> ranges = archive.ranges();
-    Mark last = ranges.isEmpty() ? null : ranges.get(ranges.size() - 1).lastMark();
+    Mark last = archive.lastMark();
     if (last == null || last.timeMillis() < oldestWrite.toEpochMilli()) {
       fault(
           printer,
@@ -167,7 +177,11 @@ record VerifyTool(
   }
 
   /** A file that cannot be read is among the problems of every cluster, and is printed once. */
-  private static void cluster(Archive archive, Set<Problem> printed, Printer printer)
+  private static void cluster(
+      Archive archive,
+      ArchiveReader.Query<List<Archive.Range>> ranges,
+      Set<Problem> printed,
+      Printer printer)
       throws IOException {
     printer.accept(
         DumpLine.of("archive", ".", 0)
@@ -185,18 +199,15 @@ record VerifyTool(
         fault(printer, RestorePoint.exitCode(problem), ".", problem.message());
       }
     }
-    for (Archive.Range range : archive.ranges()) {
+    for (Archive.Range range : ranges.ask(archive)) {
       DumpLine line =
           DumpLine.of("restorable", ".", 0)
               .with("firstIndex", range.firstIndex())
               .with("lastIndex", range.lastIndex());
       Mark first = range.firstMark();
       Mark last = range.lastMark();
-      printer.accept(
-          first == null || last == null
-              ? line
-              : line.with("firstTime", RestorePoint.timeOf(first))
-                  .with("lastTime", RestorePoint.timeOf(last)));
+      line = first == null ? line : line.with("firstTime", RestorePoint.timeOf(first));
+      printer.accept(last == null ? line : line.with("lastTime", RestorePoint.timeOf(last)));
     }
   }
 

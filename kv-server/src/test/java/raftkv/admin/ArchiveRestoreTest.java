@@ -199,8 +199,8 @@ final class ArchiveRestoreTest extends ArchiveFixture {
 
     assertThat(restore().expect(USAGE).err())
         .contains(
-            "--from-cluster " + first + "  indexes 2 to 8, until 2026-12-26T14:00:03Z\n",
-            "--from-cluster " + second + "  indexes 1000000008 to 1000000009, until");
+            "--from-cluster " + first + "  indexes 2 to 8, newest write at 2026-12-26T14:00:03Z\n",
+            "--from-cluster " + second + "  indexes 1000000008 to 1000000009, newest write at");
     assertThat(directory).doesNotExist();
     ToolRun.of("extract", archive, "--prefix=").expect(USAGE);
     assertThat(restore("--from-cluster=ab").expect(USAGE).err()).contains("no cluster ab", second);

@@ -113,14 +113,18 @@ final class ConfigurationToolsTest {
 
     Run run = restore(directory, "1", "--uncommitted");
 
-    assertThat(run.err.lines().map(line -> line.substring("kv-server restore: ".length())))
+    assertThat(
+            run.err
+                .lines()
+                .map(line -> line.replaceAll("^kv-server restore: |(?<=is from) .*", "")))
         .containsExactly(
             "source: node 1 of cluster " + OLD_CLUSTER,
             "members at index 28: voters 3, 4; learners 1, 5",
             "last entry: term 1, index 28; entries not known to be committed: 1",
             "warning: writes after index 28 are lost; restore from the survivor with the highest"
                 + " last term, then index",
-            "warning: never start a member of the old cluster from its old directory again");
+            "warning: never start a member of the old cluster from its old directory again",
+            "the last restored write is from");
     assertThat(restored().clusterId()).isNotEqualTo(OLD_CLUSTER);
     assertThat(restored().allMembers()).isEqualTo(ids(1));
     assertThat(contents(directory)).isEqualTo(before);

@@ -68,7 +68,8 @@ final class LargeValueToolsTest {
     assertThat(verify(ExitCode.CLEAN, target)).contains("checked=20 bytes=36000 damaged=0");
     assertThat(restored()).isEqualTo(initial());
 
-    assertThat(restore(ExitCode.CLEAN, source.copyTo(fresh()), SKIP)).endsWith(fromBackup);
+    assertThat(restore(ExitCode.CLEAN, source.copyTo(fresh()), SKIP))
+        .endsWith(fromBackup.substring(fromBackup.indexOf("restored the state")));
     assertThat(restored()).isEqualTo(initial());
   }
 

@@ -145,6 +145,45 @@ final class ReplacementTest extends ArchiveFixture {
   }
 
   @Test
+  void anotherHistoryWithTheSameIndexesIsNotTakenForTheSameData() throws IOException {
+    run(archive).expect(CLEAN);
+    Replacement.deleteTree(archive);
+    old = new OldCluster();
+    old.archiveBase(archive);
+    old.put("a", "other");
+    old.put("b", "other");
+    old.archiveLog(archive);
+
+    run(archive).expect(CLEAN);
+
+    assertThat(entriesOf(ToolRun.stateOf(directory))).isEqualTo(entriesOf(old.machine));
+  }
+
+  @Test
+  void aSourceThatHasLostWritesDoesNotReplaceThem() throws IOException {
+    old.put("c", "3");
+    Path newest = old.archiveLog(archive);
+    run(archive).expect(CLEAN);
+    Files.delete(newest);
+
+    assertThat(run(archive, "--again").expect(USAGE).err()).contains("now ends at index 4, but");
+    assertThat(ToolRun.stateOf(directory).keyCount()).isEqualTo(3);
+
+    Files.delete(directory.resolve(Replacement.RECEIPT));
+    run(archive, "--replace").expect(CLEAN);
+    assertThat(ToolRun.stateOf(directory).keyCount()).isEqualTo(2);
+  }
+
+  @Test
+  void aResultThatALaterRestoreHasOvertakenGetsHigherIndexes() {
+    run(archive).expect(CLEAN);
+    ToolRun.restore(archive, temporary.resolve("elsewhere")).expect(CLEAN);
+
+    assertThat(run(archive).expect(CLEAN).out()).contains("goes on at index " + (4 + 3 * GAP));
+    assertThat(run(archive).expect(CLEAN).err()).contains("changes nothing");
+  }
+
+  @Test
   void aReceiptWithoutItsSourceIsNotTakenForTheNewestData() throws IOException {
     String first = run(archive).cluster();
     Path receipt = directory.resolve("restored");

@@ -48,6 +48,8 @@ import raftkv.storage.wal.WalConfig;
 final class RestoreToolTest {
   private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final long FIRST = RestoreRequest.DEFAULT_GAP + 33;
+  private static final String ONLY_THE_LAST_WRITE =
+      "kv-server restore: the last restored write is from .*\n";
 
   @TempDir Path temporary;
 
@@ -68,7 +70,7 @@ final class RestoreToolTest {
   void eachMemberHasTheSameStateAndCounts() throws IOException {
     for (int id = 1; id <= 3; id++) {
       Run run = restore(backup, id, "word");
-      assertThat(run.err).isEmpty();
+      assertThat(run.err).matches(ONLY_THE_LAST_WRITE);
       assertThat(run.code).isEqualTo(ExitCode.CLEAN);
       assertThat(run.out).contains("restored the state at index 33: 7 keys").contains("" + FIRST);
     }
@@ -95,7 +97,7 @@ final class RestoreToolTest {
     Files.writeString(directory.resolve(".DS_Store"), "Finder");
     Files.writeString(directory.resolve("desktop.ini"), "Explorer");
 
-    assertThat(restore(backup, 1, "word").err).isEmpty();
+    assertThat(restore(backup, 1, "word").err).matches(ONLY_THE_LAST_WRITE);
 
     assertThat(start(1).commitIndex()).isEqualTo(FIRST);
     assertThat(directory.resolve(".DS_Store")).hasContent("Finder");
@@ -108,7 +110,7 @@ final class RestoreToolTest {
     Path directory = Files.createDirectories(directory(1));
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwx---"));
 
-    assertThat(restore(backup, 1, "word").err).isEmpty();
+    assertThat(restore(backup, 1, "word").err).matches(ONLY_THE_LAST_WRITE);
 
     assertThat(Files.getPosixFilePermissions(directory))
         .isEqualTo(PosixFilePermissions.fromString("rwxrwx---"));

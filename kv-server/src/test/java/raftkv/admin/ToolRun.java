@@ -17,6 +17,10 @@ record ToolRun(ExitCode code, String out, String err) {
   }
 
   static ToolRun at(long nowMillis, Surroundings.Configuration node, Object... words) {
+    return in(new Surroundings(Surroundings.NONE.stores(), node), nowMillis, words);
+  }
+
+  static ToolRun in(Surroundings surroundings, long nowMillis, Object... words) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     ExitCode code =
@@ -27,7 +31,7 @@ record ToolRun(ExitCode code, String out, String err) {
             () -> 0,
             nowMillis,
             task -> {},
-            new Surroundings(Surroundings.NONE.stores(), node));
+            surroundings);
     return new ToolRun(code, out.toString(UTF_8), err.toString(UTF_8));
   }
 

@@ -63,6 +63,16 @@ public final class Archive {
 
     /** Puts a file into the archive's directory, unless it is there or no longer exists. */
     void fetch(FileName name);
+
+    /**
+     * The same for a file that the reader can do without. It may be in cold storage, for example.
+     *
+     * @return false if it cannot be fetched
+     */
+    default boolean tryFetch(FileName name) {
+      fetch(name);
+      return true;
+    }
   }
 
   private Archive(Path directory, Inventory files, String clusterId) {
@@ -212,14 +222,26 @@ public final class Archive {
   /** The indexes that can be restored, in ascending order. */
   public List<Range> ranges() throws IOException {
     List<Range> ranges = new ArrayList<>();
-    long end = -1;
-    for (Chain chain : chains) {
-      if (chain.base().index() > end) {
-        ranges.add(rangeOf(chain));
-        end = chain.lastIndex();
-      }
+    for (Chain chain : rangeChains()) {
+      ranges.add(rangeOf(chain, firstMarkOf(chain), lastMarkOf(chain)));
     }
     return ranges;
+  }
+
+  /** The same, with only the {@link #lastMark} and the marks of the newest chain. */
+  public List<Range> rangesWithRecentMarks() throws IOException {
+    List<Range> ranges = new ArrayList<>();
+    for (Chain chain : rangeChains()) {
+      Mark first = chain.base().index() == newestBaseIndex() ? firstMarkOf(chain) : null;
+      ranges.add(rangeOf(chain, first, chain.lastIndex() == endIndex() ? lastMark() : null));
+    }
+    return ranges;
+  }
+
+  /** The last mark with a time in the last range; null if it has none. */
+  public @Nullable Mark lastMark() throws IOException {
+    List<Chain> starts = rangeChains();
+    return starts.isEmpty() ? null : lastMarkOf(starts.get(starts.size() - 1));
   }
 
   /** Finds the marks around a Unix time. Their indexes need not be restorable. */
@@ -262,14 +284,33 @@ public final class Archive {
     return new Chain(base, List.copyOf(segments));
   }
 
-  private Range rangeOf(Chain chain) throws IOException {
-    long first = chain.base().index();
-    Marks marks = new Marks(files);
-    return new Range(
-        first,
-        chain.lastIndex(),
-        marks.first(chain.segments(), first),
-        marks.last(chain.segments(), first));
+  /** For each range, the chain of its oldest base. */
+  private List<Chain> rangeChains() {
+    List<Chain> starts = new ArrayList<>();
+    long end = -1;
+    for (Chain chain : chains) {
+      if (chain.base().index() > end) {
+        starts.add(chain);
+        end = chain.lastIndex();
+      }
+    }
+    return starts;
+  }
+
+  private static Range rangeOf(Chain chain, @Nullable Mark first, @Nullable Mark last) {
+    return new Range(chain.base().index(), chain.lastIndex(), first, last);
+  }
+
+  private long newestBaseIndex() {
+    return chains.get(chains.size() - 1).base().index();
+  }
+
+  private @Nullable Mark firstMarkOf(Chain chain) throws IOException {
+    return new Marks(files).first(chain.segments(), chain.base().index(), newestBaseIndex());
+  }
+
+  private @Nullable Mark lastMarkOf(Chain chain) throws IOException {
+    return new Marks(files).last(chain.segments(), chain.base().index(), newestBaseIndex());
   }
 
   /** Gaps before the oldest base are left over from pruning. */

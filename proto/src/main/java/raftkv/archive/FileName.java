@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -69,6 +70,15 @@ public record FileName(boolean isBase, long firstIndex, long lastIndex) {
   /** Whether {@code kv-cli backup} has named a single backup by its time. These sort by age. */
   public static boolean isDatedBackup(String name) {
     return name.matches("kv-backup-\\d{8}T\\d{6}\\.\\d{3}Z\\.snap");
+  }
+
+  /** The time in a {@link #datedBackup}; null for any other name. */
+  public static @Nullable Instant timeOfBackup(String name) {
+    try {
+      return DATED_BACKUP.parse(name, Instant::from);
+    } catch (DateTimeParseException other) {
+      return null;
+    }
   }
 
   static @Nullable FileName parse(Path file) {

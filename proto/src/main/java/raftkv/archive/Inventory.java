@@ -86,6 +86,11 @@ final class Inventory {
     }
   }
 
+  /** Returns false if a remote file cannot be fetched. */
+  boolean tryFetch(FileName name) {
+    return remote == null || remote.tryFetch(name);
+  }
+
   void take() throws IOException {
     Map<FileName, Long> coverage = new HashMap<>();
     Set<Path> others = new TreeSet<>();
@@ -140,11 +145,17 @@ final class Inventory {
     return allExist;
   }
 
-  /** Adds a remote file by its name. After a gap, only the header says if that was intended. */
+  /**
+   * Adds a remote file by its name. After a gap, only the header says if that was intended. If that
+   * cannot be fetched, and the newest chain does not need it, the gap counts as intended.
+   */
   private boolean isAssumed(FileName name, long covered) {
     long known = bases.isEmpty() ? covered : Math.max(covered, bases.get(0).index());
     boolean followsGap = !name.isBase() && name.firstIndex() > known + 1;
-    if (remote == null || followsGap || readsWhole.test(name.toString())) {
+    if (remote == null || readsWhole.test(name.toString())) {
+      return false;
+    }
+    if (followsGap && (!precedesABase(name) || tryFetch(name))) {
       return false;
     }
     Path file = name.in(directory);
@@ -153,9 +164,14 @@ final class Inventory {
     if (name.isBase()) {
       bases.add(new Base(file, id, name.firstIndex(), "", size));
     } else {
-      segments.add(new Segment(file, id, name.firstIndex(), name.lastIndex(), size, false, false));
+      segments.add(
+          new Segment(file, id, name.firstIndex(), name.lastIndex(), size, followsGap, false));
     }
     return true;
+  }
+
+  private boolean precedesABase(FileName segment) {
+    return bases.stream().anyMatch(base -> base.index() >= segment.lastIndex());
   }
 
   /** Before the cluster's first base, it does not matter whose files a segment hides. */

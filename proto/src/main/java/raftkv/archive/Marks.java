@@ -7,7 +7,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.units.TimeSearch;
 
-/** Reads the marks that have a time, from as few segments as possible. */
+/**
+ * Reads the marks that have a time, from as few segments as possible. A bucket may have moved older
+ * segments to cold storage, so no answer about newer ones depends on them.
+ */
 final class Marks {
   private final Inventory files;
 
@@ -15,9 +18,16 @@ final class Marks {
     this.files = files;
   }
 
-  /** The first mark at or after an index. */
-  @Nullable Mark first(List<Segment> log, long fromIndex) throws IOException {
+  /**
+   * The first mark at or after an index.
+   *
+   * @param optionalIndex a segment up to this index gives null if it cannot be fetched
+   */
+  @Nullable Mark first(List<Segment> log, long fromIndex, long optionalIndex) throws IOException {
     for (Segment segment : log) {
+      if (segment.lastIndex() <= optionalIndex && !files.tryFetch(segment.name())) {
+        return null;
+      }
       Mark first = current(segment).firstTimeMark(Math.max(fromIndex, startOf(segment)));
       if (first != null && first.index() <= segment.lastIndex()) {
         return first;
@@ -26,35 +36,60 @@ final class Marks {
     return null;
   }
 
-  /** The last mark, unless it is before an index. */
-  @Nullable Mark last(List<Segment> log, long fromIndex) throws IOException {
+  /** The last mark, unless it is before an index. The parameters are those of {@link #first}. */
+  @Nullable Mark last(List<Segment> log, long fromIndex, long optionalIndex) throws IOException {
     @Nullable Mark[] last = {null};
     for (int i = log.size() - 1; i >= 0 && last[0] == null; i--) {
+      if (log.get(i).lastIndex() <= optionalIndex && !files.tryFetch(log.get(i).name())) {
+        return null;
+      }
       read(log.get(i), fromIndex, mark -> last[0] = mark);
     }
     return last[0];
   }
 
   /**
-   * Searches the stretches of log, from one base to the next, whose first marks surround a time.
-   * Those marks may have come from a wrong clock, so it reads one more stretch on each side.
+   * Finds the newest stretch of log, from one base to the next, that begins at or before a time.
+   * First marks may have come from a wrong clock, so it also searches the next stretch, and the
+   * earlier ones as far as they can be fetched and leave any doubt.
    */
   TimeSearch<Mark> search(List<Segment> log, List<Base> bases, long timeMillis) throws IOException {
     List<List<Segment>> stretches = stretches(log, bases);
-    TimeSearch<Integer> rough = new TimeSearch<>(timeMillis);
-    for (int i = 0; i < stretches.size(); i++) {
-      Mark first = first(stretches.get(i), 0);
+    int found = stretches.size() - 1;
+    int next = found;
+    for (; found >= 0; found--) {
+      Mark first = first(stretches.get(found), 0, 0);
+      if (first != null && first.timeMillis() <= timeMillis) {
+        break;
+      }
+      next = first == null ? next : found;
+    }
+    int from = found < 0 ? 0 : earliestCandidate(stretches, found, timeMillis);
+    return searchAll(stretches.subList(from, next + 1), timeMillis);
+  }
+
+  /** Goes back until two stretches in a row begin at or before the time. */
+  private int earliestCandidate(List<List<Segment>> stretches, int found, long timeMillis)
+      throws IOException {
+    int from = found;
+    for (int inRow = 1; inRow < 2 && from > 0 && tryFetch(stretches.get(from - 1)); ) {
+      Mark first = first(stretches.get(--from), 0, 0);
       if (first != null) {
-        rough.add(i, first.index(), first.timeMillis());
+        inRow = first.timeMillis() <= timeMillis ? inRow + 1 : 0;
       }
     }
-    Integer before = rough.before();
-    Integer after = rough.after();
-    int from = before == null ? 0 : Math.max(0, before - 1);
+    return from;
+  }
+
+  private boolean tryFetch(List<Segment> stretch) {
+    return stretch.stream().allMatch(segment -> files.tryFetch(segment.name()));
+  }
+
+  private TimeSearch<Mark> searchAll(List<List<Segment>> stretches, long timeMillis)
+      throws IOException {
     TimeSearch<Mark> search = new TimeSearch<>(timeMillis);
     long end = 0;
-    for (List<Segment> stretch :
-        stretches.subList(from, after == null ? stretches.size() : after + 1)) {
+    for (List<Segment> stretch : stretches) {
       for (Segment segment : stretch) {
         // Marks that an overlap repeats would look like a clock that went back. Those of its last
         // index stay, because an idle period may follow it.

@@ -1,0 +1,186 @@
+package raftkv.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.admin.MemoryBucket.URL;
+import static raftkv.errors.ExitCode.CLEAN;
+import static raftkv.errors.ExitCode.UNAVAILABLE;
+import static raftkv.errors.ExitCode.USAGE;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.archive.FileName;
+import raftkv.raft.ClusterId;
+
+/** What the tools read from a bucket with five chains, and what they refuse before reading. */
+@Tag("long")
+final class BucketRestoreTest extends ArchiveFixture {
+  private final MemoryBucket bucket = new MemoryBucket();
+  private final List<Long> bases = new ArrayList<>();
+
+  /** For each chain, the time of its second write of three. */
+  private final List<Instant> times = new ArrayList<>();
+
+  @BeforeEach
+  void copyFiveChains() throws IOException {
+    directory = temporary.resolve("node");
+    for (int chain = 0; chain < 5; chain++) {
+      old.archiveBase(archive);
+      bases.add(old.index());
+      times.add(old.now.plusSeconds(2));
+      for (int i = 0; i < 3; i++) {
+        old.put("key" + chain + i, "x");
+        old.archiveLog(archive);
+      }
+    }
+    upload();
+  }
+
+  private void upload() throws IOException {
+    bucket.copy(archive, old.machine.clusterId());
+  }
+
+  private boolean isBefore(String object, int chain) {
+    FileName name = FileName.parse(object);
+    return name != null && name.firstIndex() + (name.isBase() ? 1 : 0) <= bases.get(chain);
+  }
+
+  private ToolRun run(Object... words) {
+    long now = old.now.plus(Duration.ofHours(3)).toEpochMilli();
+    return ToolRun.in(new Surroundings(() -> bucket, file -> null), now, words);
+  }
+
+  private ToolRun restoreInto(Path node, Object... options) {
+    Stream<Object> words = Stream.of("restore", URL, "--id=1", "--data-dir", node);
+    return run(Stream.concat(words, Stream.of(options)).toArray());
+  }
+
+  private ToolRun verify(Object... options) {
+    Stream<Object> words = Stream.of("verify", URL, "--scratch-dir", temporary);
+    return run(Stream.concat(words, Stream.of(options)).toArray());
+  }
+
+  @Test
+  void aRestoreAndTheDrillReadOnlyTheNewestChain() {
+    assertThat(restoreInto(directory).expect(CLEAN).err())
+        .contains("the last restored write is from " + old.now + ", 3 h ago");
+    assertThat(verify("--replay", "--max-age=4h").expect(CLEAN).out())
+        .contains("lastTime=" + old.now);
+
+    assertThat(bucket.downloads).isNotEmpty().noneMatch(name -> isBefore(name, 4));
+  }
+
+  @Test
+  void aTimeIsSearchedFromTheNewestChain() {
+    assertThat(restoreInto(directory, "--until", times.get(4)).expect(CLEAN).err())
+        .contains("the last restored write is from " + times.get(4) + ",")
+        .doesNotContain("warning");
+
+    assertThat(bucket.downloads).noneMatch(name -> isBefore(name, 3));
+  }
+
+  @Test
+  void aColdChainHindersOnlyWhatNeedsIt() {
+    bucket.isCold = name -> isBefore(name, 1);
+
+    ToolRun next = restoreInto(directory, "--until", times.get(1)).expect(CLEAN);
+    assertThat(next.out()).contains("at index " + (bases.get(1) + 2) + ":");
+    assertThat(next.err()).containsOnlyOnce("is in cold storage");
+    restoreInto(temporary.resolve("base"), "--until", bases.get(1)).expect(CLEAN);
+    assertThat(verify().expect(CLEAN).err()).contains("warning: continuing without");
+
+    assertThat(
+            restoreInto(temporary.resolve("cold"), "--until", times.get(0))
+                .expect(UNAVAILABLE)
+                .err())
+        .contains("is in cold storage");
+  }
+
+  @Test
+  void aGapInAColdChainAndAnOldSingleBackupHinderNothing() throws IOException {
+    long lost = bases.get(0) + 2;
+    bucket.delete(URL.child(old.machine.clusterId()).child(FileName.ofSegment(lost, lost)));
+    String single = FileName.datedBackup(times.get(0));
+    bucket.put(URL.child(old.machine.clusterId()).child(single), new byte[1]);
+    bucket.isCold = name -> isBefore(name, 1) || name.equals(single);
+
+    restoreInto(directory).expect(CLEAN);
+
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+  }
+
+  @Test
+  void theListOfClustersHasTheirNewestWritesEvenIfOneIsCold() throws IOException {
+    String production = URL.child(old.machine.clusterId()) + "  indexes 2 to 17, newest write at ";
+    Instant newest = old.now;
+    old.continueAsRestored(new ClusterId(1, 1), GAP);
+    archive = temporary.resolve("rehearsal");
+    old.archiveBase(archive);
+    old.put("test", "x");
+    String cold = String.valueOf(old.archiveLog(archive).getFileName());
+    upload();
+
+    assertThat(restoreInto(directory).expect(USAGE).err())
+        .contains(production + newest, "newest write at " + old.now, "those of a rehearsal");
+    bucket.isCold = cold::equals;
+    assertThat(verify("--max-age=1h").expect(USAGE).err())
+        .contains(production + newest, "is in cold storage");
+  }
+
+  @Test
+  void readOnlyKeysAreRefusedBeforeAnyDownloadUnlessTheGapIsGiven() {
+    bucket.isReadOnly = true;
+
+    assertThat(restoreInto(directory).expect(UNAVAILABLE).err())
+        .contains("cannot be recorded: access denied", "--index-gap");
+    assertThat(bucket.downloads).isEmpty();
+    restoreInto(directory, "--index-gap", GAP).expect(CLEAN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--until=5", "--end=5", "--skip-damaged", "--no-checksum", "--replay"})
+  void anOptionThatASingleBackupCannotTakeIsRefusedBeforeItsDownload(String option)
+      throws IOException {
+    bucket.objects.clear();
+    Path backup = old.backUpTo(temporary.resolve("backup"));
+    bucket.put(URL.child(old.machine.clusterId()).child(FileName.datedBackup(old.now)), backup);
+
+    ToolRun run = option.equals("--replay") ? verify(option) : restoreInto(directory, option);
+
+    assertThat(run.expect(USAGE).err()).contains(option.replaceFirst("=.*", "") + " needs");
+    assertThat(bucket.downloads).isEmpty();
+  }
+
+  @Test
+  void aRepeatedRestoreFollowsTheBucket() throws IOException {
+    String rehearsal = restoreInto(directory).cluster();
+    List<String> objects = List.copyOf(bucket.objects.keySet());
+    ToolRun same = restoreInto(directory, "--again");
+    assertThat(same.cluster()).isEqualTo(rehearsal);
+    assertThat(same.err()).contains("changes nothing", "is from " + old.now);
+    assertThat(bucket.objects.keySet()).containsExactlyElementsOf(objects);
+
+    bucket.isDown = true;
+    String receipt = Files.readString(directory.resolve(Replacement.RECEIPT));
+    restoreInto(directory, "--again").expect(UNAVAILABLE);
+    assertThat(directory.resolve(Replacement.RECEIPT)).hasContent(receipt);
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+
+    bucket.isDown = false;
+    old.put("newer", "x");
+    old.archiveLog(archive);
+    upload();
+    assertThat(restoreInto(directory, "--again").cluster()).isNotEqualTo(rehearsal);
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+  }
+}
