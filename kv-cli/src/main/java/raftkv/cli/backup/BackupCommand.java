@@ -148,7 +148,7 @@ public final class BackupCommand implements Subcommand {
     }
     if (copy != null) {
       try {
-        copy.putBackup(target, transfer.clusterId(), now, kept, shared::note);
+        copy.putBackup(target, transfer.clusterId(), now, kept, shared);
       } catch (IOException failed) {
         new ResultPrinter(shared)
             .note("backup: " + target + " is saved, but not copied: " + FileError.describe(failed));
@@ -164,7 +164,12 @@ public final class BackupCommand implements Subcommand {
       throw new UsageError("FILE must be local: name the bucket with --copy-to");
     }
     try {
-      return copyTo == null ? null : new CopyTarget(BucketUrl.parse(copyTo), ObjectStore.openS3());
+      if (copyTo == null) {
+        return null;
+      }
+      CopyTarget target = new CopyTarget(BucketUrl.parse(copyTo), ObjectStore.openS3());
+      target.store().reportRetries(Objects.requireNonNull(root)::note);
+      return target;
     } catch (IllegalArgumentException | IOException invalid) {
       throw new UsageError("--copy-to: " + invalid.getMessage());
     }

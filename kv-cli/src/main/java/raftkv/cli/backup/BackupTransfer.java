@@ -3,10 +3,14 @@ package raftkv.cli.backup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.bucket.BucketUrl;
+import raftkv.bucket.ObjectStore;
 import raftkv.cli.common.AtExit;
 import raftkv.cli.common.BackupReports;
 import raftkv.cli.common.Futures;
@@ -22,7 +26,7 @@ import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
 import raftkv.proto.kv.v1.ReportBackupRequest;
 
-/** Receives a backup from any node, and writes it to a file. */
+/** Moves a single backup, and shows its progress: from any node to a file, and on to a bucket. */
 final class BackupTransfer {
   private static final BackupRequest REQUEST =
       BackupRequest.newBuilder().setClientReports(true).build();
@@ -75,6 +79,16 @@ final class BackupTransfer {
       } finally {
         interrupt.forget();
       }
+    }
+  }
+
+  static void upload(Path file, ObjectStore store, BucketUrl object, RootCommand root)
+      throws IOException {
+    AtomicLong sent = new AtomicLong();
+    try (Progress progress = root.progress(Files.size(file))) {
+      progress.logWhenHidden("kv-cli: backup: bytes uploaded");
+      store.put(object, file, bytes -> progress.show(sent.addAndGet(bytes), System.nanoTime()));
+      progress.end(sent.get(), System.nanoTime());
     }
   }
 

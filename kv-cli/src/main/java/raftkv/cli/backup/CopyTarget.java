@@ -5,11 +5,11 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
+import raftkv.cli.common.RootCommand;
 
 /** What {@code --copy-to} names. Each cluster has a directory of its own there. */
 public record CopyTarget(BucketUrl url, ObjectStore store) {
@@ -30,12 +30,12 @@ public record CopyTarget(BucketUrl url, ObjectStore store) {
    * @param keep how many stay; null for all
    */
   void putBackup(
-      Path file, String clusterId, Instant time, @Nullable Integer keep, Consumer<String> notes)
+      Path file, String clusterId, Instant time, @Nullable Integer keep, RootCommand root)
       throws IOException {
     BucketUrl directory = directoryOf(clusterId);
     String name = FileName.datedBackup(time);
-    store.put(directory.child(name), file);
-    notes.accept("copied to " + directory.child(name));
+    BackupTransfer.upload(file, store, directory.child(name), root);
+    root.note("copied to " + directory.child(name));
     if (keep == null) {
       return;
     }
@@ -47,7 +47,7 @@ public record CopyTarget(BucketUrl url, ObjectStore store) {
         store.delete(directory.child(old));
       }
     } catch (IOException refused) {
-      notes.accept("warning: older backups stay in the bucket: " + refused.getMessage());
+      root.note("warning: older backups stay in the bucket: " + refused.getMessage());
     }
   }
 }
