@@ -210,7 +210,11 @@ final class OfflineTools {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream printer = new PrintStream(output, true, StandardCharsets.UTF_8);
     Tools.run(words, printer, printer);
-    return output.toString(StandardCharsets.UTF_8).replace(root + File.separator, "");
+    // A seed's story must be the same in each run, so it has no real paths or times.
+    return output
+        .toString(StandardCharsets.UTF_8)
+        .replace(root + File.separator, "")
+        .replaceAll("(?m)^.*the last restored write is from .*\n", "");
   }
 
   private static SortedSet<String> matches(Pattern pattern, String output) {
