@@ -5,6 +5,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
@@ -18,10 +20,30 @@ import software.amazon.awssdk.core.exception.SdkException;
  */
 final class Reasons {
   private static final String MASK = "***";
+  private static final String ADVICE =
+      ": check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, the profile, or the role";
   private static final int MAX_CAUSES = 10;
 
   /** Those of the last few credentials, since a request may outlive their renewal. */
   private static final int MAX_SECRETS = 8;
+
+  /** The SDK's list of why each source of credentials has failed. */
+  private static final Pattern CHAIN =
+      Pattern.compile("(?s)Unable to load credentials from any .*?\\) : \\[(.*)]");
+
+  private static final Pattern PROVIDER =
+      Pattern.compile("(?s)(, )?\\w+CredentialsProvider\\(.*?\\): ");
+
+  /** The reasons of sources that nobody has set up. They would bury the one that matters. */
+  private static final Pattern NOT_CONFIGURED =
+      Pattern.compile(
+          String.join(
+              "|",
+              "Unable to load credentials from system settings. Access key",
+              "Either the environment variable AWS_WEB_IDENTITY_TOKEN_FILE",
+              "Profile file contained no credentials for profile 'default'",
+              "Cannot fetch credentials from container - neither",
+              "IMDS credentials have been disabled"));
 
   private final List<String> configured;
   private final List<String> resolved = new ArrayList<>();
@@ -50,9 +72,10 @@ final class Reasons {
     }
   }
 
+  /** Without a full stop, because the caller may continue the sentence. */
   String of(Throwable failure) {
     String text = failure instanceof AwsServiceException refused ? of(refused) : ofClient(failure);
-    return masked(text).replaceAll("[\\p{Cntrl}\\s]+", " ").strip();
+    return masked(text).replaceAll("[\\p{Cntrl}\\s]+", " ").strip().replaceFirst("\\.$", "");
   }
 
   private static String of(AwsServiceException refused) {
@@ -71,14 +94,21 @@ final class Reasons {
     };
   }
 
-  /** The chain of credentials describes each provider twice, with all profiles, before a reason. */
   private static String ofClient(Throwable failure) {
-    String message = failure instanceof SdkException sdk ? sdk.rawMessage() : failure.getMessage();
-    return Objects.requireNonNullElse(message, failure.toString())
-        .replaceFirst(
-            "(?s)^Unable to load credentials from any .*?\\) : \\[(.*)]$",
-            "no source of credentials works: $1")
-        .replaceAll("(\\w+)CredentialsProvider\\((?s:.*?)\\): ", "[$1] ");
+    String raw = failure instanceof SdkException sdk ? sdk.rawMessage() : failure.getMessage();
+    String message = Objects.requireNonNullElse(raw, failure.toString());
+    Matcher chain = CHAIN.matcher(message);
+    if (!chain.matches()) {
+      return message;
+    }
+    List<String> reasons =
+        PROVIDER
+            .splitAsStream(chain.group(1))
+            .filter(reason -> !reason.isEmpty() && !NOT_CONFIGURED.matcher(reason).lookingAt())
+            .toList();
+    return reasons.isEmpty()
+        ? "found no credentials" + ADVICE
+        : "cannot get credentials (" + String.join("; ", reasons) + ")" + ADVICE;
   }
 
   private synchronized String masked(String text) {

@@ -44,7 +44,7 @@ public final class S3Settings implements ObjectStore.Provider {
     try {
       isCustom = SdkClassLoader.call(S3Settings::hasCustomEndpoint);
     } catch (RuntimeException invalid) {
-      throw new IOException(reasons.of(invalid), invalid);
+      throw new IOException("invalid AWS settings: " + reasons.of(invalid), invalid);
     }
     Retries retries = new Retries(System::nanoTime, reasons);
     return new S3Store(() -> client(isCustom, retries, reasons), retries, reasons);
