@@ -51,7 +51,7 @@ backup:
   size: 50Gi
   className: ""
   existingClaim: "" # used instead of a new volume
-  # Also keeps a copy at s3://BUCKET/PREFIX.
+  # Also keeps a copy at s3://BUCKET/PREFIX. Clear it to rehearse a restore, or the rehearsal writes to production's prefix.
   copyTo: ""
   resources:
     requests: {cpu: 100m, memory: 256Mi}

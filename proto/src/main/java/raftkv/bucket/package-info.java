@@ -7,6 +7,7 @@
  *                              log-FIRST-LAST.seg
  *                              kv-backup-TIME.snap    single backups
  *                      restores/FIRST-LAST-ID-TAG     the indexes that a restore has taken
+ *                               write-check           empty; shows that a restore may record them
  * </pre>
  */
 @NullMarked
