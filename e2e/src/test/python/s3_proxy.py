@@ -154,6 +154,8 @@ class Aws(Handler):
             outage.has_lost_response = True
             self.forward(body)
             self.hang_up()
+        elif is_completion:
+            self.refuse(404, "NoSuchUpload", "The upload might have been aborted or completed.")
         else:
             self.relay(*self.forward(body))
 
