@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.bucket.BucketUrl;
+import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -25,14 +26,6 @@ final class Download {
 
   private static final int RANGE_NOT_SATISFIABLE = 416;
 
-  private record Range(GetObjectResponse response, byte[] bytes) {
-    /** A response with the whole object need not have a Content-Range. */
-    long objectBytes() {
-      String range = response.contentRange();
-      return range == null ? bytes.length : Long.parseLong(range.replaceFirst(".*/", ""));
-    }
-  }
-
   private Download() {}
 
   /** Returns the object's modification time, if the server has named it. */
@@ -41,7 +34,7 @@ final class Download {
     GetObjectRequest.Builder request =
         GetObjectRequest.builder().bucket(object.bucket()).key(object.key());
     for (long done = 0; ; ) {
-      Range range;
+      ResponseBytes<GetObjectResponse> range;
       try {
         request.range("bytes=" + done + "-" + (done + RANGE_BYTES - 1));
         range = s3.getObject(request.build(), Download::read);
@@ -52,12 +45,13 @@ final class Download {
         }
         throw refused;
       }
-      out.write(range.bytes());
-      progress.accept(range.bytes().length);
-      done += range.bytes().length;
-      if (done >= range.objectBytes()) {
+      byte[] bytes = range.asByteArrayUnsafe();
+      out.write(bytes);
+      progress.accept(bytes.length);
+      done += bytes.length;
+      if (done >= objectBytes(range)) {
         return range.response().lastModified();
-      } else if (range.bytes().length == 0) {
+      } else if (bytes.length == 0) {
         throw NonRetryableException.create("the server has sent an empty range");
       }
       // Ranges of two versions of the object must not be joined.
@@ -65,7 +59,16 @@ final class Download {
     }
   }
 
-  private static Range read(GetObjectResponse response, InputStream body) {
+  /** A response with the whole object need not have a Content-Range. */
+  private static long objectBytes(ResponseBytes<GetObjectResponse> range) {
+    String header = range.response().contentRange();
+    return header == null
+        ? range.asByteArrayUnsafe().length
+        : Long.parseLong(header.replaceFirst(".*/", ""));
+  }
+
+  private static ResponseBytes<GetObjectResponse> read(
+      GetObjectResponse response, InputStream body) {
     byte[] bytes;
     try {
       bytes = body.readNBytes(RANGE_BYTES + 1);
@@ -78,6 +81,6 @@ final class Download {
     if (bytes.length < Objects.requireNonNullElse(response.contentLength(), 0L)) {
       throw RetryableException.create("the response broke off");
     }
-    return new Range(response, bytes);
+    return ResponseBytes.fromByteArrayUnsafe(response, bytes);
   }
 }
