@@ -52,9 +52,9 @@ class PlantedArchiveBugsTest {
         "if (name.isEmpty()) writer.verify(name);",
         "status:"),
     AN_UNKNOWN_HASH_MATCHES(
-        BACKUP + "Archiver.java",
-        "return compareLastEntries();",
-        "return null;",
+        BACKUP + "HistoryCheck.java",
+        "Verdict.of(sent.startsWith(end.entries()))",
+        "Verdict.SAME",
         "status: the archive continues"),
     A_SECOND_RESTORE_REPEATS_INDEXES(
         "kv-server/src/main/java/raftkv/admin/UsedIndexes.java",

@@ -1,5 +1,6 @@
 package raftkv.cli.backup;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +29,10 @@ final class ArchiveTail {
   private boolean startsLog;
   private Mark received = new Mark(0, "", 0);
   private volatile Mark durable = received;
-  private @Nullable Block lastEntries;
+  private volatile String clusterId = "";
+  private ByteString lastEntries = ByteString.EMPTY;
+  private long startIndex;
+  private boolean skipsAhead;
 
   ArchiveTail(ArchiveWriter writer, ArchiverClock clock) {
     this.writer = writer;
@@ -36,11 +40,20 @@ final class ArchiveTail {
     this.flushedNanos = clock.nanos() - FLUSH_NANOS;
   }
 
+  void belongTo(String id) {
+    clusterId = id;
+  }
+
+  /** Empty until a file or a member has named the cluster. Can be called from any thread. */
+  String clusterId() {
+    return clusterId;
+  }
+
   /** Continues the archive's log after its last entries. */
   void continueAfter(Block last) {
     startAt(last.mark());
     startsLog = false;
-    lastEntries = last;
+    lastEntries = last.entries();
   }
 
   /** Continues at a mark that the archive's log does not reach. What was not flushed is dropped. */
@@ -48,14 +61,30 @@ final class ArchiveTail {
     blocks.clear();
     bytes = 0;
     startsLog = true;
-    lastEntries = null;
+    lastEntries = ByteString.EMPTY;
+    startIndex = mark.index();
+    skipsAhead = false;
     received = mark;
     durable = new Mark(mark.index(), mark.stateHash(), 0);
   }
 
-  /** The entries that end at {@link #received}; null if there are none since a gap. */
-  @Nullable Block lastEntries() {
-    return lastEntries;
+  /** Has the log continue at the cluster's current index, which the next member will tell. */
+  void skipAhead() {
+    skipsAhead = true;
+  }
+
+  boolean skipsAhead() {
+    return skipsAhead;
+  }
+
+  /** The index from which this run's log is contiguous. */
+  long startIndex() {
+    return startIndex;
+  }
+
+  /** The last entries, unless there are none since a gap, and the last mark. */
+  Block end() {
+    return new Block(lastEntries, received);
   }
 
   Mark received() {
@@ -69,7 +98,7 @@ final class ArchiveTail {
 
   void add(Block block) {
     if (!block.entries().isEmpty()) {
-      lastEntries = block;
+      lastEntries = block.entries();
     } else if (!block.mark().hasTime() && !received.stateHash().isEmpty()) {
       return;
     }
@@ -93,7 +122,7 @@ final class ArchiveTail {
    * Writes the entries, or returns null if there are none. After a failure, they stay for another
    * attempt.
    */
-  @Nullable Segment flush(String clusterId) throws IOException {
+  @Nullable Segment flush() throws IOException {
     if (bytes == 0) {
       return null;
     }

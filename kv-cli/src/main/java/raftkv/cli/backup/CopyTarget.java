@@ -17,13 +17,6 @@ public record CopyTarget(BucketUrl url, ObjectStore store) {
     return url.child(clusterId);
   }
 
-  /** Whether a restore from this bucket has created the cluster. */
-  boolean hasRestored(String clusterId) throws IOException {
-    List<String> names = new ArrayList<>();
-    store.list(url.child(FileName.RESTORES), "", "", item -> names.add(item.name()));
-    return names.stream().anyMatch(name -> FileName.isRestoreOf(name, clusterId));
-  }
-
   /**
    * Uploads a single backup, and only then deletes the cluster's oldest ones.
    *

@@ -29,16 +29,17 @@ class ArchiveTailTest {
   void anIdlePeriodMakesNoFileAndLeavesTwoMarks() throws IOException {
     try (ArchiveWriter writer = ArchiveWriter.open(directory)) {
       ArchiveTail tail = new ArchiveTail(writer, ArchiverClock.SYSTEM);
+      tail.belongTo(CLUSTER);
       tail.startAt(new Mark(5, "", 0));
       for (long time = 1_000; time <= 900_000; time += 200) {
         tail.add(new Block(ByteString.EMPTY, new Mark(5, "", time)));
-        tail.flush(CLUSTER);
+        tail.flush();
       }
       assertThat(Archive.isArchive(directory)).isFalse();
       assertThat(tail.durable().timeMillis()).isEqualTo(900_000);
 
       tail.add(entry(6, 0, 900_200));
-      tail.flush(CLUSTER);
+      tail.flush();
 
       assertThat(Archive.verify(directory, bytes -> {}).at(500_000))
           .isEqualTo(new Archive.Moment(new Mark(5, "", 1_000), new Mark(5, "", 900_000), true));
@@ -50,17 +51,18 @@ class ArchiveTailTest {
     Path archive = directory.resolve("archive");
     try (ArchiveWriter writer = ArchiveWriter.open(archive)) {
       ArchiveTail tail = new ArchiveTail(writer, ArchiverClock.SYSTEM);
+      tail.belongTo(CLUSTER);
       tail.startAt(new Mark(5, "", 0));
       tail.add(entry(6, 0, 1));
       Path away = Files.move(archive, directory.resolve("away"));
 
-      assertThatThrownBy(() -> tail.flush(CLUSTER)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> tail.flush()).isInstanceOf(IOException.class);
       assertThat(tail.durable().index()).isEqualTo(5);
       tail.add(entry(7, 8 << 20, 2));
       assertThat(tail.isDue()).as("at its bound").isTrue();
 
       Files.move(away, archive);
-      tail.flush(CLUSTER);
+      tail.flush();
       assertThat(tail.durable().index()).isEqualTo(7);
       assertThat(Archive.verify(archive, bytes -> {}).log())
           .singleElement()
