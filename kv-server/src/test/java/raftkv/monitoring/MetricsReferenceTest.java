@@ -22,6 +22,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import raftkv.api.CallMetrics;
 import raftkv.api.etcd.EtcdVersion;
+import raftkv.monitoring.health.BackupCopies;
 import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.ClusterHealth;
 import raftkv.monitoring.health.HealthState;
@@ -41,8 +42,8 @@ class MetricsReferenceTest {
       new BackupStatus(
           1,
           BackupStatus.NONE.maxAge(),
-          new BackupStatus.Archive(
-              1, 1, 1, BackupStatus.Range.UNKNOWN, new BackupStatus.Copy(1, 1)));
+          new BackupStatus.Archive(1, 1, 1),
+          new BackupCopies(List.of(new BackupCopies.Copy(1, 1, 1, 1))));
 
   private static final Path PAGE = Path.of("../docs/metrics.md");
   private static final String MARK = "<!-- MetricsReferenceTest generates the rest of this page.";

@@ -129,7 +129,7 @@ public record HealthReport(HealthResponse health, boolean hasFailed) {
       long index = health.getBackups().getCopyIndex();
       archive +=
           ("; off-site lag: " + age(health.getCopyLagMs()))
-              + (index == 0 ? " (no copy is known yet)" : " (up to index " + index + ")");
+              + (index == 0 ? " (no copy is known)" : " (up to index " + index + ")");
     }
     return "Last backup: " + backup + (health.hasArchiveLagMs() ? archive : "");
   }

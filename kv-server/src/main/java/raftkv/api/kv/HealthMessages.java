@@ -1,7 +1,10 @@
 package raftkv.api.kv;
 
 import java.time.Duration;
+import java.util.List;
 import raftkv.api.InvalidRequest;
+import raftkv.monitoring.health.BackupCopies;
+import raftkv.monitoring.health.BackupCopies.Copy;
 import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.BackupTracker;
 import raftkv.monitoring.health.ClusterHealth;
@@ -57,8 +60,24 @@ final class HealthMessages {
             known.getArchiveIndex(),
             known.getArchiveReportedMs(),
             known.getArchiveCompleteMs(),
-            range(known.getArchiveRange()),
-            new BackupStatus.Copy(known.getCopyIndex(), known.getCopyCompleteMs())));
+            range(known.getArchiveRange())),
+        copies(known));
+  }
+
+  private static BackupCopies copies(raftkv.proto.kv.v1.BackupStatus known) {
+    if (known.getCopiesCount() == 0 && known.getCopyCompleteMs() != 0) {
+      return new BackupCopies(
+          List.of(
+              new Copy(
+                  BackupCopies.UNNAMED,
+                  known.getCopyIndex(),
+                  known.getCopyCompleteMs(),
+                  known.getArchiveReportedMs())));
+    }
+    return new BackupCopies(
+        known.getCopiesList().stream()
+            .map(c -> new Copy(c.getId(), c.getIndex(), c.getCompleteMs(), c.getReportedMs()))
+            .toList());
   }
 
   private static BackupStatus.Range range(ArchiveRange range) {
@@ -88,14 +107,24 @@ final class HealthMessages {
     if (backups.archive().range().firstIndex() != 0) {
       message.setArchiveRange(message(backups.archive().range()));
     }
+    Copy shown = backups.copy();
+    if (shown != null) {
+      message.setCopyIndex(shown.index()).setCopyCompleteMs(shown.completeMillis());
+    }
+    for (Copy copy : backups.copies().all()) {
+      message
+          .addCopiesBuilder()
+          .setId(copy.id())
+          .setIndex(copy.index())
+          .setCompleteMs(copy.completeMillis())
+          .setReportedMs(copy.reportedMillis());
+    }
     return message
         .setMaxAgeMs(backups.maxAge().millis())
         .setMaxAgeSetMs(backups.maxAge().setMillis())
         .setArchiveIndex(backups.archive().index())
         .setArchiveReportedMs(backups.archive().reportedMillis())
         .setArchiveCompleteMs(backups.archive().completeMillis())
-        .setCopyIndex(backups.archive().copy().index())
-        .setCopyCompleteMs(backups.archive().copy().completeMillis())
         .build();
   }
 
@@ -105,8 +134,10 @@ final class HealthMessages {
     } else if (report.hasArchiveIndex()) {
       InvalidRequest.unlessNumber(report.getArchiveIndex(), "archive_index");
       InvalidRequest.unlessNumber(report.getCopyIndex(), "copy_index");
-      Long copyIndex = report.hasCopyIndex() ? report.getCopyIndex() : null;
-      backups.archived(report.getArchiveIndex(), range(report.getArchiveRange()), copyIndex);
+      backups.archived(report.getArchiveIndex(), range(report.getArchiveRange()));
+      if (report.hasCopyIndex() && report.getArchiveIndex() != 0) {
+        backups.copied(report.getCopyId(), report.getCopyIndex());
+      }
     } else if (!report.hasMaxAgeMs()) {
       throw new InvalidRequest("REPORT_INVALID", "report", "the report is empty");
     } else if (Long.compareUnsigned(report.getMaxAgeMs(), MAX_AGE_MILLIS) > 0) {

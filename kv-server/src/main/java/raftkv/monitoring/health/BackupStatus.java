@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lastBackupMillis when the last backup was completed
  */
-public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive) {
+public record BackupStatus(
+    long lastBackupMillis, MaxAge maxAge, Archive archive, BackupCopies copies) {
   public static final BackupStatus NONE =
       new BackupStatus(0, new MaxAge(0, 0), new Archive(0, 0, 0));
 
@@ -18,6 +19,11 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
 
   /** Longer than an election or a restart of the archiver. */
   static final Duration MAX_ARCHIVE_LAG = Duration.ofMinutes(1);
+
+  /** A status without off-site copies. */
+  public BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive) {
+    this(lastBackupMillis, maxAge, archive, BackupCopies.NONE);
+  }
 
   /**
    * An operator's limit on the age of the last backup.
@@ -34,10 +40,9 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    * @param completeMillis the archive has every entry that was committed before this time; 0 while
    *     a restored cluster waits for its first report
    */
-  public record Archive(
-      long index, long reportedMillis, long completeMillis, Range range, Copy copy) {
+  public record Archive(long index, long reportedMillis, long completeMillis, Range range) {
     public Archive(long index, long reportedMillis, long completeMillis) {
-      this(index, reportedMillis, completeMillis, Range.UNKNOWN, Copy.NONE);
+      this(index, reportedMillis, completeMillis, Range.UNKNOWN);
     }
   }
 
@@ -49,16 +54,6 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
    */
   public record Range(long firstIndex, long firstMillis, Fault fault) {
     public static final Range UNKNOWN = new Range(0, 0, Fault.NONE);
-  }
-
-  /**
-   * The archive's off-site copy. Like the range, it is not saved.
-   *
-   * @param index the last index that it restores; 0 if unknown
-   * @param completeMillis it has every entry that was committed before this time; 0 without a copy
-   */
-  public record Copy(long index, long completeMillis) {
-    public static final Copy NONE = new Copy(0, 0);
   }
 
   /** Why an archive restores less than it should. */
@@ -92,7 +87,13 @@ public record BackupStatus(long lastBackupMillis, MaxAge maxAge, Archive archive
 
   /** The same for the off-site copy; null without one. */
   public @Nullable Duration copyLag(long nowMillis, @Nullable Long commitIndex) {
-    return lag(archive.copy.index, archive.copy.completeMillis, nowMillis, commitIndex);
+    BackupCopies.Copy copy = copy();
+    return copy == null ? null : lag(copy.index(), copy.completeMillis(), nowMillis, commitIndex);
+  }
+
+  /** The off-site copy that is furthest behind; null without one. */
+  public BackupCopies.@Nullable Copy copy() {
+    return copies.shown(archive.reportedMillis);
   }
 
   private static @Nullable Duration lag(

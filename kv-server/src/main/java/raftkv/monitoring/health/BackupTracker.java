@@ -4,9 +4,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
+import raftkv.monitoring.health.BackupCopies.Copy;
 import raftkv.monitoring.health.BackupStatus.Archive;
-import raftkv.monitoring.health.BackupStatus.Copy;
 import raftkv.monitoring.health.BackupStatus.Fault;
 import raftkv.monitoring.health.BackupStatus.MaxAge;
 import raftkv.monitoring.health.BackupStatus.Range;
@@ -55,9 +54,19 @@ public final class BackupTracker {
                 archive.index(),
                 plausible(archive.reportedMillis(), now),
                 plausible(archive.completeMillis(), now),
-                archive.range(),
-                new Copy(archive.copy().index(), plausible(archive.copy().completeMillis(), now))));
+                archive.range()),
+            status.copies().map(copy -> current(copy, now)));
     return status;
+  }
+
+  /** Nobody knows what a bucket restores once its archiver has stopped listing it. */
+  private static Copy current(Copy copy, long now) {
+    boolean isValid = now - copy.reportedMillis() <= BackupCopies.VALIDITY.toMillis();
+    return new Copy(
+        copy.id(),
+        isValid ? copy.index() : 0,
+        plausible(copy.completeMillis(), now),
+        plausible(copy.reportedMillis(), now));
   }
 
   private static long plausible(long millis, long now) {
@@ -68,22 +77,18 @@ public final class BackupTracker {
   public synchronized void backupCompleted() {
     BackupStatus old = status();
     long millis = Math.max(old.lastBackupMillis(), wallMillis.getAsLong());
-    status = new BackupStatus(millis, old.maxAge(), old.archive());
+    status = new BackupStatus(millis, old.maxAge(), old.archive(), old.copies());
   }
 
   /** Sets the limit on the last backup's age; 0 for none. */
   public synchronized void setMaxAge(long millis) {
     BackupStatus old = status();
     MaxAge maxAge = new MaxAge(millis, after(old.maxAge().setMillis()));
-    status = new BackupStatus(old.lastBackupMillis(), maxAge, old.archive());
+    status = new BackupStatus(old.lastBackupMillis(), maxAge, old.archive(), old.copies());
   }
 
-  /**
-   * Records the archive's last restorable index; 0 retires the archiver.
-   *
-   * @param copyIndex the same for the off-site copy; 0 while it is unknown, and null without one
-   */
-  public synchronized void archived(long index, Range range, @Nullable Long copyIndex) {
+  /** Records the archive's last restorable index; 0 retires the archiver and its copies. */
+  public synchronized void archived(long index, Range range) {
     BackupStatus old = status();
     long reported = after(old.archive().reportedMillis());
     Map.Entry<Long, Long> covered = samples.floorEntry(index);
@@ -93,19 +98,45 @@ public final class BackupTracker {
       complete = Math.max(old.archive().completeMillis(), complete);
     }
     // Without any sample, a new archiver's lag counts from its first report.
-    Copy copy = copyIndex == null ? Copy.NONE : copied(copyIndex, old.archive().copy(), reported);
     Archive archive =
         index == 0
             ? new Archive(0, reported, 0)
-            : new Archive(index, reported, complete == 0 ? reported : complete, range, copy);
-    status = new BackupStatus(old.lastBackupMillis(), old.maxAge(), archive);
+            : new Archive(index, reported, complete == 0 ? reported : complete, range);
+    BackupCopies copies =
+        index == 0 ? old.copies().map(copy -> new Copy(copy.id(), 0, 0, reported)) : old.copies();
+    status = new BackupStatus(old.lastBackupMillis(), old.maxAge(), archive, copies);
   }
 
-  /** An archiver that restarts without reaching the bucket does not reset the lag. */
-  private Copy copied(long index, Copy old, long reportedMillis) {
+  /**
+   * Records the last index that an off-site copy restores, after the archive's in the same report.
+   *
+   * @param index 0 while it is unknown
+   */
+  public synchronized void copied(long id, long index) {
+    BackupStatus old = status();
+    long reported = old.archive().reportedMillis();
+    Copy known = old.copies().find(id);
+    Copy before =
+        known == null || known.completeMillis() == 0 ? new Copy(id, 0, reported, 0) : known;
+    BackupCopies copies =
+        old.copies().with(new Copy(id, index, completeMillis(index, before), reported));
+    status = new BackupStatus(old.lastBackupMillis(), old.maxAge(), old.archive(), copies);
+  }
+
+  /**
+   * When the first write after a copy's end was committed. That time goes back if the bucket loses
+   * objects. An archiver that restarts without reaching the bucket does not change it.
+   */
+  private long completeMillis(long index, Copy before) {
+    if (index == 0 || samples.isEmpty()) {
+      return before.completeMillis();
+    }
     Map.Entry<Long, Long> covered = samples.floorEntry(index);
-    long complete = Math.max(old.completeMillis(), covered == null ? 0 : covered.getValue());
-    return new Copy(index, complete == 0 ? reportedMillis : complete);
+    if (covered == null) {
+      return Math.min(before.completeMillis(), samples.firstEntry().getValue());
+    }
+    boolean hasKeptAll = before.index() != 0 && index >= before.index();
+    return hasKeptAll ? Math.max(before.completeMillis(), covered.getValue()) : covered.getValue();
   }
 
   /** A change must win over the version that it replaces, even if that came from a faster clock. */
@@ -133,6 +164,10 @@ public final class BackupTracker {
   /** Adopts the parts of another member's status that are newer. */
   synchronized void merge(BackupStatus other) {
     BackupStatus own = status();
+    BackupCopies copies = own.copies();
+    for (Copy copy : other.copies().all()) {
+      copies = isNewer(copy.reportedMillis(), 0) ? copies.with(copy) : copies;
+    }
     status =
         new BackupStatus(
             (isNewer(other.lastBackupMillis(), own.lastBackupMillis()) ? other : own)
@@ -141,7 +176,8 @@ public final class BackupTracker {
             (isNewer(other.archive().reportedMillis(), own.archive().reportedMillis())
                     ? other
                     : own)
-                .archive());
+                .archive(),
+            copies);
   }
 
   private boolean isNewer(long otherMillis, long ownMillis) {

@@ -60,6 +60,7 @@ public final class HealthRules {
     checkBackupAge();
     if (available) {
       checkArchive();
+      checkCopy();
     }
     problems.sort(Comparator.comparing(Problem::kind));
     HealthState state = problems.isEmpty() ? HealthState.HEALTHY : problems.get(0).kind().state();
@@ -244,7 +245,6 @@ public final class HealthRules {
   private void checkArchive() {
     Duration silence = context.backups().archiverSilence(context.wallMillis());
     Duration lag = context.backups().archiveLag(context.wallMillis(), commitIndex);
-    Duration copyLag = context.backups().copyLag(context.wallMillis(), commitIndex);
     if (silence.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
       String text =
           lag == null
@@ -254,9 +254,6 @@ public final class HealthRules {
     } else if (lag != null && lag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
       problems.add(
           new Problem(Kind.ARCHIVE_BEHIND, null, "the archive is " + Ages.format(lag) + " behind"));
-    } else if (copyLag != null && copyLag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
-      String text = "the off-site copy is " + Ages.format(copyLag) + " behind";
-      problems.add(new Problem(Kind.COPY_BEHIND, null, text));
     }
     String fault =
         switch (context.backups().archive().range().fault()) {
@@ -267,6 +264,18 @@ public final class HealthRules {
         };
     if (fault != null) {
       problems.add(new Problem(Kind.ARCHIVE_INCOMPLETE, null, fault));
+    }
+  }
+
+  private void checkCopy() {
+    BackupCopies.Copy copy = context.backups().copy();
+    Duration lag = context.backups().copyLag(context.wallMillis(), commitIndex);
+    if (copy != null && lag != null && lag.compareTo(BackupStatus.MAX_ARCHIVE_LAG) > 0) {
+      String text =
+          copy.index() == 0
+              ? "the off-site copy has not been confirmed for " + Ages.format(lag)
+              : "the off-site copy is " + Ages.format(lag) + " behind";
+      problems.add(new Problem(Kind.COPY_BEHIND, null, text));
     }
   }
 

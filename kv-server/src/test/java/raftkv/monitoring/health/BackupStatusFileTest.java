@@ -55,6 +55,19 @@ class BackupStatusFileTest {
   }
 
   @Test
+  void copiesAreDroppedOnceAnEarlierReleaseHasRewrittenTheStart() {
+    BackupCopies copies = new BackupCopies(List.of(new BackupCopies.Copy(7, 0, 8, 9)));
+    BackupStatus withCopies = new BackupStatus(10, STATUS.maxAge(), STATUS.archive(), copies);
+    open().write(withCopies);
+    assertThat(open().read()).isEqualTo(withCopies);
+
+    open().write(STATUS);
+
+    assertThat(open().read()).isEqualTo(STATUS);
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
   void failedWriteWarnsOnceAndIsRepeated() throws IOException {
     Path obstacle = Files.createDirectory(directory.resolve(BackupStatusFile.NAME));
     BackupStatusFile file = open();

@@ -2,12 +2,16 @@ package raftkv.monitoring.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.monitoring.health.BackupCopies.Copy;
 import raftkv.monitoring.health.BackupStatus.Fault;
 import raftkv.monitoring.health.BackupStatus.Range;
 
@@ -15,6 +19,8 @@ import raftkv.monitoring.health.BackupStatus.Range;
 class BackupTrackerTest {
   private static final long MINUTE = 60_000;
   private static final long HOUR = 60 * MINUTE;
+  private static final long COPY = 11;
+  private static final long OTHER_COPY = 12;
 
   private final ObservationFixture cluster = new ObservationFixture(3);
   private long now = 1_000 * HOUR;
@@ -73,16 +79,16 @@ class BackupTrackerTest {
   void anArchiveThatLosesItsEndIsBehindAgainAndWarnsUntilItIsWhole() throws InterruptedException {
     long last = write();
     warningsAfter(2 * MINUTE);
-    backups.archived(last, new Range(1, 1, Fault.NONE), null);
+    backups.archived(last, new Range(1, 1, Fault.NONE));
     assertThat(warningsAfter(0)).isEmpty();
 
-    backups.archived(last - 1, new Range(1, 1, Fault.DAMAGE), null);
+    backups.archived(last - 1, new Range(1, 1, Fault.DAMAGE));
     assertThat(warningsAfter(0))
         .containsExactly("the archive is 2 min behind", "the archive has a damaged file");
 
-    backups.archived(last, new Range(last, now, Fault.GAP), null);
+    backups.archived(last, new Range(last, now, Fault.GAP));
     assertThat(warningsAfter(0)).singleElement().asString().contains("has a gap");
-    backups.archived(0, new Range(last, now, Fault.GAP), null);
+    backups.archived(0, new Range(last, now, Fault.GAP));
     assertThat(warningsAfter(0)).isEmpty();
   }
 
@@ -93,7 +99,7 @@ class BackupTrackerTest {
         .containsExactly("the cluster was restored, and is not archived again yet");
     assertThat(monitor.get().archiveLag()).isNull();
 
-    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, null);
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
   }
 
@@ -102,7 +108,7 @@ class BackupTrackerTest {
     backups.backupCompleted();
     assertThat(warningsAfter(72 * HOUR)).hasSize(1);
 
-    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, null);
+    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
 
     backups.setMaxAge(26 * HOUR);
@@ -112,13 +118,13 @@ class BackupTrackerTest {
   @Test
   void idleClusterHasNoLagButItsDeadArchiverWarnsUntilRetired() throws InterruptedException {
     for (int i = 0; i < 5; i++) {
-      backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, null);
+      backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN);
       assertThat(warningsAfter(MINUTE)).isEmpty();
     }
     assertThat(warningsAfter(MINUTE)).containsExactly("the archiver has not reported for 2 min");
     assertThat(monitor.get().archiveLag()).isZero();
 
-    backups.archived(0, Range.UNKNOWN, null);
+    backups.archived(0, Range.UNKNOWN);
     assertThat(warningsAfter(100 * HOUR)).isEmpty();
     assertThat(monitor.get().archiveLag()).isNull();
   }
@@ -131,44 +137,167 @@ class BackupTrackerTest {
     assertThat(warningsAfter(MINUTE)).isEmpty();
     write();
 
-    backups.archived(first, Range.UNKNOWN, null);
+    backups.archived(first, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
     assertThat(warningsAfter(1_000)).containsExactly("the archive is 61 s behind");
 
-    backups.archived(second, Range.UNKNOWN, null);
+    backups.archived(second, Range.UNKNOWN);
     assertThat(warningsAfter(0)).isEmpty();
     assertThat(monitor.get().archiveLag()).hasSeconds(1);
   }
 
+  /** Reports an archive that is up to date, and its copy. */
+  private void report(long copyId, long copyIndex) {
+    reportWithoutCopy();
+    backups.copied(copyId, copyIndex);
+  }
+
+  private void reportWithoutCopy() {
+    backups.archived(cluster.node(1).committed, Range.UNKNOWN);
+  }
+
+  /** Returns the index at which the copy has been stuck for two minutes. */
+  private long failingCopy() throws InterruptedException {
+    long stuck = write();
+    warningsAfter(0);
+    report(COPY, stuck);
+    assertThat(warningsAfter(0)).isEmpty();
+    assertThat(monitor.get().copyLag()).isZero();
+    write();
+    warningsAfter(2 * MINUTE);
+    report(COPY, stuck);
+    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 2 min behind");
+    return stuck;
+  }
+
   @Test
   void copyThatFallsBehindWarnsAlsoAfterARestartOfTheArchiver() throws InterruptedException {
-    long first = write();
+    long stuck = failingCopy();
+
+    report(COPY, 0);
+    assertThat(warningsAfter(0))
+        .containsExactly("the off-site copy has not been confirmed for 2 min");
+
+    report(COPY, stuck + 1);
+    assertThat(warningsAfter(0)).isEmpty();
+  }
+
+  @Test
+  void copyThatNeverReachesItsBucketWarns() throws InterruptedException {
+    report(COPY, 0);
+    now += 2 * MINUTE;
+    report(COPY, 0);
+
+    assertThat(warningsAfter(0)).singleElement().asString().contains("off-site copy");
+  }
+
+  @Test
+  void copyThatLosesItsEndIsAsFarBehindAsItsOldestMissingWrite() throws InterruptedException {
+    long old = write();
     warningsAfter(0);
-    backups.archived(first, Range.UNKNOWN, first);
-    assertThat(warningsAfter(MINUTE)).isEmpty();
+    long last = write();
+    warningsAfter(HOUR);
+    report(COPY, last);
+    assertThat(warningsAfter(0)).isEmpty();
+
+    report(COPY, old);
+
+    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 60 min behind");
+  }
+
+  @Test
+  void indexOfACopyExpiresWithoutReports() throws InterruptedException {
+    report(COPY, ObservationFixture.COMMITTED);
+    warningsAfter(BackupCopies.VALIDITY.toMillis());
     assertThat(monitor.get().copyLag()).isZero();
 
-    long second = write();
-    now += 2 * MINUTE;
-    backups.archived(second, Range.UNKNOWN, first);
-    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 2 min behind");
-    backups.archived(second, Range.UNKNOWN, 0L);
-    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 2 min behind");
+    warningsAfter(1);
 
-    backups.archived(second, Range.UNKNOWN, second);
-    assertThat(warningsAfter(0)).isEmpty();
-    backups.archived(second, Range.UNKNOWN, null);
+    assertThat(monitor.get().copyLag()).isPositive();
+    assertThat(monitor.get().backups().copy()).extracting(Copy::index).isEqualTo(0L);
+  }
+
+  @Test
+  void failingCopyWarnsWhileItsArchiverIsDownOrRunsWithoutItUntilRetired(@TempDir Path directory)
+      throws InterruptedException {
+    failingCopy();
+    assertThat(warningsAfter(HOUR)).hasSize(2).last().asString().contains("off-site copy");
+
+    new BackupStatusFile(directory, Assertions::fail).write(backups.status());
+    backups.resume(new BackupStatusFile(directory, Assertions::fail).read(), unsaved -> {});
+    warningsAfter(500 * HOUR);
+    reportWithoutCopy();
+    assertThat(warningsAfter(0)).singleElement().asString().contains("off-site copy");
+
+    BackupStatus ofAnAbsentMember = backups.status();
+    backups.archived(0, Range.UNKNOWN);
+    reportWithoutCopy();
+    backups.merge(ofAnAbsentMember);
     assertThat(warningsAfter(0)).isEmpty();
     assertThat(monitor.get().copyLag()).isNull();
   }
 
   @Test
-  void copyThatNeverReachesItsBucketWarns() throws InterruptedException {
-    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, 0L);
-    now += 2 * MINUTE;
-    backups.archived(ObservationFixture.COMMITTED, Range.UNKNOWN, 0L);
+  void copyOfASecondArchiverDoesNotHideAFailingOne() throws InterruptedException {
+    long stuck = failingCopy();
+    BackupTracker peer = new BackupTracker(() -> now + 500);
 
-    assertThat(warningsAfter(0)).containsExactly("the off-site copy is 2 min behind");
+    for (int second = 0; second < 200; second++) {
+      report(COPY, stuck);
+      peer.sample(stuck + 1);
+      peer.archived(stuck + 1, Range.UNKNOWN);
+      peer.copied(OTHER_COPY, stuck + 1);
+      backups.merge(peer.status());
+      assertThat(warningsAfter(1_000)).singleElement().asString().contains("off-site copy");
+    }
+  }
+
+  @Test
+  void copyAtANewUrlReplacesAFailingOneAfterAMinute() throws InterruptedException {
+    long stuck = failingCopy();
+    report(OTHER_COPY, stuck + 1);
+    assertThat(warningsAfter(MINUTE)).singleElement().asString().contains("off-site copy");
+
+    warningsAfter(1_000);
+    report(OTHER_COPY, stuck + 1);
+
+    assertThat(warningsAfter(0)).isEmpty();
+  }
+
+  @Test
+  void copyThatWasUpToDateEndsWithoutAWarning() throws InterruptedException {
+    report(COPY, ObservationFixture.COMMITTED);
+
+    for (int second = 0; second < 100; second++) {
+      reportWithoutCopy();
+      assertThat(warningsAfter(1_000)).isEmpty();
+    }
+
+    assertThat(monitor.get().copyLag()).isNull();
+  }
+
+  @Test
+  void whatAnOlderMemberRepeatsDoesNotOutlastTheCopysRecovery() throws InterruptedException {
+    long stuck = failingCopy();
+    report(BackupCopies.UNNAMED, 0);
+    warningsAfter(2 * MINUTE);
+    report(BackupCopies.UNNAMED, 0);
+
+    report(COPY, stuck + 1);
+
+    assertThat(warningsAfter(0)).isEmpty();
+  }
+
+  @Test
+  void onlyTheMostRecentCopiesAreKept(@TempDir Path directory) {
+    for (int id = 1; id <= 100; id++) {
+      report(id, 0);
+    }
+    new BackupStatusFile(directory, Assertions::fail).write(backups.status());
+
+    assertThat(new BackupStatusFile(directory, Assertions::fail).read().copies().all())
+        .hasSize(BackupCopies.MAX_COPIES)
+        .allMatch(copy -> copy.id() > 100 - BackupCopies.MAX_COPIES);
   }
 
   @Test
@@ -180,7 +309,7 @@ class BackupTrackerTest {
       assertThat(backups.sampleCount()).isLessThanOrEqualTo(BackupTracker.MAX_SAMPLES);
     }
 
-    backups.archived(ObservationFixture.COMMITTED + 5_000, Range.UNKNOWN, null);
+    backups.archived(ObservationFixture.COMMITTED + 5_000, Range.UNKNOWN);
 
     assertThat(backups.status().archive().completeMillis())
         .isBetween(start + 4_000_000, start + 5_000_000);
@@ -189,11 +318,11 @@ class BackupTrackerTest {
   @Test
   void retirementWinsOverAReportFromAFasterClock() {
     BackupTracker peer = new BackupTracker(() -> now + 30_000);
-    peer.archived(7, Range.UNKNOWN, null);
+    peer.archived(7, Range.UNKNOWN);
     peer.setMaxAge(HOUR);
     backups.merge(peer.status());
 
-    backups.archived(0, Range.UNKNOWN, null);
+    backups.archived(0, Range.UNKNOWN);
     backups.setMaxAge(0);
     backups.merge(peer.status());
     peer.merge(backups.status());

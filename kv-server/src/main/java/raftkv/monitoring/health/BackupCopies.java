@@ -1,0 +1,87 @@
+package raftkv.monitoring.health;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The last report about each off-site copy. They are kept apart, so that neither a second archiver
+ * nor a restart without {@code --copy-to} hides a copy that is failing. The status shows the one
+ * that is furthest behind, of those that count:
+ *
+ * <pre>
+ *   at its last report, the copy was   it counts until
+ *   up to date                         the archive is reported without it for 20 seconds
+ *   more than a minute behind          another copy is reported without it for a minute, as after
+ *                                      a change of the URL, or the archiver is retired
+ * </pre>
+ *
+ * @param all the most recently reported first. Those that no longer count stay, so that a member
+ *     with an older report cannot bring them back
+ */
+public record BackupCopies(List<Copy> all) {
+  public static final BackupCopies NONE = new BackupCopies(List.of());
+
+  /** The id in the reports of earlier releases, which know only one copy. */
+  public static final long UNNAMED = 0;
+
+  static final int MAX_COPIES = 8;
+
+  /**
+   * How long a reported index stays valid. The archiver's listing of the bucket is at most 40
+   * seconds old, so the status never rests on one that is older than a minute.
+   */
+  static final Duration VALIDITY = Duration.ofSeconds(20);
+
+  /**
+   * One copy.
+   *
+   * @param index the last index that it restores; 0 if unknown
+   * @param completeMillis it had every entry that was committed before this time; 0 if retired
+   */
+  public record Copy(long id, long index, long completeMillis, long reportedMillis) {
+    private boolean wasFailing() {
+      return reportedMillis - completeMillis > BackupStatus.MAX_ARCHIVE_LAG.toMillis();
+    }
+  }
+
+  @Nullable Copy find(long id) {
+    return all.stream().filter(copy -> copy.id == id).findFirst().orElse(null);
+  }
+
+  /** Adds a report, unless a later one about the same copy is known. */
+  BackupCopies with(Copy report) {
+    Copy known = find(report.id);
+    if (known != null && known.reportedMillis >= report.reportedMillis) {
+      return this;
+    }
+    List<Copy> next = new ArrayList<>(all);
+    next.remove(known);
+    next.add(report);
+    next.sort(Comparator.comparingLong(Copy::reportedMillis).reversed());
+    return new BackupCopies(next.stream().limit(MAX_COPIES).toList());
+  }
+
+  BackupCopies map(UnaryOperator<Copy> change) {
+    return new BackupCopies(all.stream().map(change).toList());
+  }
+
+  /** The copy that the status shows; null if none counts. */
+  @Nullable Copy shown(long archiveReportedMillis) {
+    // A member of an earlier release repeats what this one shows, without the id.
+    Comparator<Copy> namedFirst = Comparator.comparing(copy -> copy.id == UNNAMED);
+    return all.stream()
+        .filter(copy -> copy.completeMillis != 0 && counts(copy, archiveReportedMillis))
+        .min(namedFirst.thenComparingLong(Copy::completeMillis))
+        .orElse(null);
+  }
+
+  private boolean counts(Copy copy, long archiveReportedMillis) {
+    return copy.wasFailing()
+        ? all.get(0).reportedMillis - copy.reportedMillis <= BackupStatus.MAX_ARCHIVE_LAG.toMillis()
+        : archiveReportedMillis - copy.reportedMillis <= VALIDITY.toMillis();
+  }
+}
