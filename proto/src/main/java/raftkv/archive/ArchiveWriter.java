@@ -91,6 +91,11 @@ public final class ArchiveWriter implements AutoCloseable {
     return FileName.ofBase(index).in(directory);
   }
 
+  /** A path for a temporary file. Readers ignore it, and {@link #open} deletes it. */
+  public Path scratchPath(String purpose) {
+    return directory.resolve("log-" + purpose + FileName.UNFINISHED);
+  }
+
   /**
    * Writes a segment. It is durable on return.
    *
@@ -121,6 +126,30 @@ public final class ArchiveWriter implements AutoCloseable {
     Mark mark =
         segment.read(each -> entries[0] = each.entries().isEmpty() ? entries[0] : each.entries());
     return new Block(entries[0], mark);
+  }
+
+  /**
+   * Reads a whole segment, and returns those of its entries that lie after one index and up to
+   * another. The mark has a state hash only if the segment has one for that last index.
+   */
+  public Block entriesBetween(Segment segment, long afterIndex, long lastIndex) throws IOException {
+    ByteString.Output entries = ByteString.newOutput();
+    Mark[] mark = {new Mark(lastIndex, "", 0)};
+    segment.read(
+        block -> {
+          ByteBuffer bytes = block.entries().asReadOnlyByteBuffer().slice();
+          for (long index = block.previousIndex() + 1; bytes.hasRemaining(); index++) {
+            int start = bytes.position();
+            bytes.position(start + Block.nextEntryBytes(bytes));
+            if (afterIndex < index && index <= lastIndex) {
+              block.entries().substring(start, bytes.position()).writeTo(entries);
+            }
+          }
+          if (block.mark().index() == lastIndex && !block.mark().stateHash().isEmpty()) {
+            mark[0] = block.mark();
+          }
+        });
+    return new Block(entries.toByteString(), mark[0]);
   }
 
   /**

@@ -81,16 +81,41 @@ public final class Holdings {
     return all;
   }
 
-  /** The last index that can be restored; 0 without a base. */
-  public synchronized long endIndex() {
-    if (bases.isEmpty()) {
-      return 0;
+  /** Adds the segments of an earlier listing that start before an index. */
+  public void addLogBefore(long firstIndex, Holdings earlier) {
+    Map<FileName, Long> known = earlier.sizes();
+    for (FileName segment : earlier.segments()) {
+      if (segment.firstIndex() < firstIndex) {
+        add(segment, known.getOrDefault(segment, 0L));
+      }
     }
-    long end = bases.lastKey();
+  }
+
+  /** 0 without a base. */
+  public synchronized long newestBaseIndex() {
+    return bases.isEmpty() ? 0 : bases.lastKey();
+  }
+
+  /**
+   * The first index of the last segment that starts at or before the next entry; 0 if none does.
+   */
+  public synchronized long startOfLogAfter(long index) {
+    Long start = log.floorKey(index + 1);
+    return start == null ? 0 : start;
+  }
+
+  /** The index up to which the log has every entry after this one. */
+  public synchronized long endOfLogAfter(long index) {
+    long end = index;
     Map.Entry<Long, FileName> next;
     while ((next = log.floorEntry(end + 1)) != null && next.getValue().lastIndex() > end) {
       end = next.getValue().lastIndex();
     }
     return end;
+  }
+
+  /** The last index that can be restored; 0 without a base. */
+  public synchronized long endIndex() {
+    return bases.isEmpty() ? 0 : endOfLogAfter(bases.lastKey());
   }
 }

@@ -111,6 +111,8 @@ final class Site implements ArchiverClock, AutoCloseable {
       }
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);
+    } catch (InterruptedException interrupted) {
+      throw new IllegalStateException(interrupted);
     }
   }
 

@@ -7,12 +7,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -22,6 +24,7 @@ import raftkv.archive.ArchiveException;
 import raftkv.archive.ArchiveWriter;
 import raftkv.archive.Base;
 import raftkv.archive.Chain;
+import raftkv.archive.FileName;
 import raftkv.archive.Problem;
 import raftkv.cli.common.FileError;
 import raftkv.client.KvException;
@@ -64,6 +67,7 @@ public final class ArchiveUpkeep implements Runnable {
   /** Files that every scan reads whole, and so leaves out while that fails. */
   private final Set<String> suspects = ConcurrentHashMap.newKeySet();
 
+  private Consumer<Set<FileName>> pruned = files -> {};
   private List<Problem> reported = List.of();
   private Duration basePause = Duration.ZERO;
   private long baseDueNanos;
@@ -89,6 +93,19 @@ public final class ArchiveUpkeep implements Runnable {
     this.retention = new Retention(settings.keep(), settings.baseEvery(), clock::modifiedMillis);
     this.recheck = new Recheck(clock);
     this.baseDueNanos = clock.nanos();
+  }
+
+  /** Sets who learns which files a pass has pruned. Precedes the first pass. */
+  void onPruned(Consumer<Set<FileName>> listener) {
+    pruned = listener;
+  }
+
+  /** The bases, and the segments that no other contains. */
+  static Set<FileName> filesOf(Archive archive) {
+    Set<FileName> names = new HashSet<>();
+    archive.chains().forEach(chain -> names.add(FileName.ofBase(chain.base().index())));
+    archive.log().forEach(segment -> names.add(segment.name()));
+    return names;
   }
 
   /** What the last pass found. */
@@ -288,6 +305,9 @@ public final class ArchiveUpkeep implements Runnable {
       log.warn("deleted the chain of " + chain.base().path().getFileName() + ", between two gaps");
       archive = survey();
     }
+    Set<FileName> gone = filesOf(before);
+    gone.removeAll(filesOf(archive));
+    pruned.accept(gone);
     writer.merge(archive, settings.mergeFiles());
   }
 

@@ -15,6 +15,7 @@ import raftkv.archive.Base;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.archive.Segment;
+import raftkv.cli.backup.RestoreRecords.Restore;
 import raftkv.client.KvException;
 import raftkv.proto.kv.v1.ResponseHeader;
 
@@ -24,10 +25,11 @@ import raftkv.proto.kv.v1.ResponseHeader;
  * continue at the cluster's current index. {@link ArchiveUpkeep} then finds that the log has no
  * base, and takes one.
  *
- * <p>An archiver serves one cluster. If that has been restored, it ends with {@link Restored}, and
- * its {@link #successor} begins a new archive in the same directory.
+ * <p>An archiver serves one cluster. If that has been restored, it completes the off-site copy, and
+ * ends with {@link Restored}. Its {@link #successor} begins a new archive in the same directory.
  */
 public final class Archiver {
+  private static final Duration COPY_POLL = Duration.ofMillis(100);
   private static final Duration DISK_PAUSE = Duration.ofSeconds(1);
 
   /** Long enough to receive the writes that were acknowledged before the stop. */
@@ -50,6 +52,9 @@ public final class Archiver {
   private volatile @Nullable Source source;
   private volatile @Nullable Long stopNanos;
   private volatile @Nullable Throwable upkeepFault;
+
+  /** Set once the cluster is known to be restored, while the copy uploads what it lacks. */
+  private @Nullable Restored restored;
 
   /**
    * The options.
@@ -88,8 +93,12 @@ public final class Archiver {
   public static final class Restored extends WrongCluster {
     private static final long serialVersionUID = 1L;
 
-    Restored(String message) {
-      super(message);
+    /** The index of the state that was restored; null if it is unknown. */
+    private final @Nullable Long index;
+
+    Restored(@Nullable Long index) {
+      super("it belongs to a restored cluster");
+      this.index = index;
     }
   }
 
@@ -127,8 +136,8 @@ public final class Archiver {
     this.copy =
         target == null
             ? null
-            : new OffSiteCopy(writer, target, upkeep, log, clock, tail::clusterId);
-    this.restores = new RestoreRecords(writer.directory(), target);
+            : new OffSiteCopy(writer, target, upkeep, log, clock, tail::clusterId, () -> source);
+    this.restores = new RestoreRecords(writer, target);
     this.reports = new ProgressReports(tail, upkeep, copy, log, clock);
     this.failover = new Failover(clusters, log, clock);
     this.follower = new LogFollower(tail, new Events(), log, clock);
@@ -146,11 +155,28 @@ public final class Archiver {
 
   /** After {@link Restored}: moves the archive aside, and returns the new cluster's archiver. */
   public Archiver successor() throws IOException {
+    Archive old = upkeep.scan(tail.clusterId());
+    warnOfLostWrites(Objects.requireNonNull(restored).index, old.highestIndex());
+    if (copy != null) {
+      copy.warnOfMissing(ArchiveUpkeep.filesOf(old), "the old archive has: do not delete it yet");
+    }
     Path aside = writer.moveAside(tail.clusterId());
     log.warn(
         ("the cluster was restored: moved the old archive to " + aside)
             + ", and starting a new one. Delete the old one when you no longer need it");
     return new Archiver(writer, settings, clusters, clock, log);
+  }
+
+  private void warnOfLostWrites(@Nullable Long restoredIndex, long lastIndex) {
+    if (restoredIndex == null) {
+      log.warn(
+          ("the old archive ends at index " + lastIndex + ". If the restore has printed a lower")
+              + " index, the new cluster lacks the writes after that");
+    } else if (restoredIndex < lastIndex) {
+      log.warn(
+          ("the restored cluster lacks indexes " + (restoredIndex + 1) + " to " + lastIndex)
+              + ", which the old archive has");
+    }
   }
 
   /**
@@ -177,10 +203,23 @@ public final class Archiver {
       thread.interrupt();
       awaitEnd(thread);
       if (copy != null) {
-        copy.stop();
+        stopCopy(copy);
       }
     }
     log.info("stopped at index " + tail.durable().index());
+  }
+
+  /** The operator may be about to discard the directory. After a restore, the successor warns. */
+  private void stopCopy(OffSiteCopy running) {
+    running.stop();
+    try {
+      if (restored == null) {
+        Archive archive = upkeep.scan(tail.clusterId());
+        running.warnOfMissing(ArchiveUpkeep.filesOf(archive), "are in " + writer.directory());
+      }
+    } catch (IOException unreadable) {
+      log.warn("cannot compare the off-site copy with " + upkeep.describe(unreadable));
+    }
   }
 
   private void follow() {
@@ -257,7 +296,10 @@ public final class Archiver {
 
   /** Waits briefly for one message, or else makes one attempt to write or to connect. */
   public void step() throws InterruptedException {
-    if (!follower.isOpen()) {
+    if (restored != null) {
+      awaitCopy(restored);
+      return;
+    } else if (!follower.isOpen()) {
       connect();
       return;
     }
@@ -278,9 +320,30 @@ public final class Archiver {
     Source member = failover.next(tail.clusterId());
     if (member != null) {
       follower.open(member);
-    } else if (failover.endRound()) {
-      leaveGap();
+    } else {
+      onNoMember();
     }
+  }
+
+  private void onNoMember() throws InterruptedException {
+    try {
+      if (failover.endRound()) {
+        leaveGap();
+      }
+    } catch (Restored found) {
+      restored = found;
+      if (copy != null) {
+        log.info("the cluster was restored: completing the off-site copy of the old archive");
+        copy.finish();
+      }
+    }
+  }
+
+  private void awaitCopy(Restored found) throws InterruptedException {
+    if (copy == null || !copy.pollFinishing()) {
+      throw found;
+    }
+    clock.sleep(COPY_POLL);
   }
 
   private void leaveGap() {
@@ -327,15 +390,19 @@ public final class Archiver {
 
   private final class Events implements LogFollower.Listener {
     @Override
-    public boolean isSuccessor(String clusterId) throws IOException {
-      return settings.acceptsRestored() || restores.hasRestored(clusterId);
+    public @Nullable Restore restoreOf(String clusterId) throws IOException {
+      return settings.acceptsRestored() ? new Restore(null) : restores.find(clusterId);
     }
 
     @Override
     public void onServed(Source member) {
+      boolean isFirst = source == null;
       source = member;
       failover.onServed();
       upkeep.wake();
+      if (isFirst && copy != null) {
+        copy.onFirstMember();
+      }
     }
 
     @Override

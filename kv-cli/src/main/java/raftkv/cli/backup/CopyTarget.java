@@ -1,10 +1,13 @@
 package raftkv.cli.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.FileName;
@@ -13,6 +16,11 @@ import raftkv.bucket.ObjectStore;
 
 /** What {@code --copy-to} names. Each cluster has a directory of its own there. */
 public record CopyTarget(BucketUrl url, ObjectStore store) {
+  /** Tells this copy from another archiver's in the cluster's status, without showing the URL. */
+  long id() {
+    return UUID.nameUUIDFromBytes(url.toString().getBytes(UTF_8)).getMostSignificantBits();
+  }
+
   BucketUrl directoryOf(String clusterId) {
     return url.child(clusterId);
   }

@@ -12,6 +12,7 @@ import raftkv.cli.backup.Archiver.Source;
 import raftkv.cli.backup.Archiver.WrongCluster;
 import raftkv.cli.backup.Failover.Failure;
 import raftkv.cli.backup.Failover.UnconfirmedException;
+import raftkv.cli.backup.RestoreRecords.Restore;
 import raftkv.cli.common.BackupReports;
 import raftkv.cli.common.FileError;
 import raftkv.cli.common.Futures;
@@ -52,8 +53,8 @@ final class LogFollower {
 
   /** The archiver's side of a stream. */
   interface Listener {
-    /** Whether a cluster with far higher indexes has replaced the archive's. */
-    boolean isSuccessor(String clusterId) throws IOException;
+    /** The restore by which a cluster has replaced the archive's; null if there is none. */
+    @Nullable Restore restoreOf(String clusterId) throws IOException;
 
     /** The member continues the archive. Precedes its first block. */
     void onServed(Source member);
@@ -98,7 +99,8 @@ final class LogFollower {
   private WrongCluster otherHistory() {
     return new WrongCluster(
         ("the cluster's history differs from the archive's at index " + tail.received().index())
-            + ". If the cluster was restored or reset, use a new directory");
+            + ". If the cluster was restored or reset, use a new directory, and with --copy-to a"
+            + " new prefix");
   }
 
   /** One stream from one member. */
@@ -193,8 +195,9 @@ final class LogFollower {
      */
     private Failure refuseLaterCluster(String otherId) throws InterruptedException {
       try {
-        if (listener.isSuccessor(otherId)) {
-          throw new Restored("it belongs to a restored cluster");
+        Restore restore = listener.restoreOf(otherId);
+        if (restore != null) {
+          throw new Restored(restore.index());
         }
       } catch (IOException failed) {
         clock.sleep(RECORDS_PAUSE);

@@ -6,9 +6,9 @@ import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -26,14 +26,15 @@ import raftkv.archive.Segment;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.Holdings;
 import raftkv.bucket.ObjectStore;
-import raftkv.cli.common.FileError;
+import raftkv.cli.backup.HistoryCheck.Verdict;
 
 /**
  * Keeps a copy of one cluster's archive in a bucket (ADR 123). The archiver never waits for it.
  *
- * <p>It has two threads, so that a base does not hold up the log. One joins the segments of the
- * last ten seconds into an object. The other compares the directory with what the bucket is known
- * to hold, uploads what is missing, and deletes. It keeps nothing on disk, so a kill needs no
+ * <p>It has three threads, so that a base holds up neither the log nor the status. The first runs
+ * the {@link BucketSurvey}, without whose consent the others do nothing. The second joins the
+ * segments of the last ten seconds into an object. The third compares the directory with what the
+ * bucket holds, uploads what is missing, and deletes. Nothing is kept on disk, so a kill needs no
  * repair.
  *
  * <p>An object is deleted for one of two reasons, and never because a local file is missing:
@@ -52,12 +53,13 @@ public final class OffSiteCopy {
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
   private static final Duration FILES_INTERVAL = Duration.ofSeconds(30);
-  private static final Duration FIRST_BASE_INTERVAL = Duration.ofSeconds(1);
 
-  /** A listing finds what others have deleted. A refused deletion is also retried then. */
-  private static final Duration LIST_INTERVAL = Duration.ofHours(1);
+  /** A bucket may forbid deletions for good, so a refused one is retried only this often. */
+  private static final Duration DELETE_PAUSE = Duration.ofHours(1);
 
-  private static final Duration POLL = Duration.ofMillis(100);
+  /** How long a restored cluster waits for a bucket that does not take the old archive's rest. */
+  private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(1);
+
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
   /** Segments are joined in memory. */
@@ -76,8 +78,11 @@ public final class OffSiteCopy {
   private final ArchiverLog log;
   private final ArchiverClock clock;
   private final Supplier<String> clusterIds;
-  private final Lane logLane = new Lane("log", this::copyNewLog);
-  private final Lane filesLane = new Lane("files", this::copyFiles);
+  private final BucketHistory history;
+  private final BucketSurvey survey;
+  private final CopyLane surveyLane;
+  private final CopyLane logLane;
+  private final CopyLane filesLane;
 
   /** Written, and not uploaded yet. Guarded by itself. */
   private final Deque<Segment> newLog = new ArrayDeque<>();
@@ -85,22 +90,15 @@ public final class OffSiteCopy {
   /** When the bucket was found to hold each local file. */
   private final Map<FileName, Long> confirmedNanos = new ConcurrentHashMap<>();
 
-  private volatile Holdings holdings = new Holdings();
+  private volatile boolean isFinishing;
+  private volatile boolean isFinished;
 
-  /** What a listing in progress has found. It must not miss what is uploaded meanwhile. */
-  private volatile Holdings listing = holdings;
+  /** While it is finishing: when the copy was last seen to work. */
+  private long workedNanos;
 
-  private volatile boolean isStopped;
-  private String clusterId = "";
-  private @Nullable Long listedNanos;
-  private boolean mayDelete;
+  private long deleteDueNanos;
   private int deletions;
   private long prunedIndex;
-
-  /** Returns the pause before the next pass. */
-  private interface Pass {
-    Duration run() throws IOException;
-  }
 
   /** A base, or consecutive segments that become one object. */
   private record Upload(FileName name, List<Segment> run) {}
@@ -111,7 +109,8 @@ public final class OffSiteCopy {
       ArchiveUpkeep upkeep,
       ArchiverLog log,
       ArchiverClock clock,
-      Supplier<String> clusterIds) {
+      Supplier<String> clusterIds,
+      Supplier<Archiver.@Nullable Source> members) {
     this.writer = writer;
     this.target = target;
     this.store = target.store();
@@ -119,11 +118,27 @@ public final class OffSiteCopy {
     this.log = log;
     this.clock = clock;
     this.clusterIds = clusterIds;
+    this.history = new BucketHistory(writer, store, upkeep, members);
+    this.survey = new BucketSurvey(store, history, log, clock);
+    this.surveyLane = new CopyLane("survey", this::surveyBucket, target.url(), log, clock);
+    this.logLane = new CopyLane("log", this::copyNewLog, target.url(), log, clock);
+    this.filesLane = new CopyLane("files", this::copyFiles, target.url(), log, clock);
+    this.deleteDueNanos = clock.nanos();
+    upkeep.onPruned(files -> warnOfMissing(files, "the archive has just pruned"));
   }
 
   /** The last index that the bucket restores; 0 while that is unknown. */
   long endIndex() {
-    return holdings.endIndex();
+    return survey.endIndex();
+  }
+
+  long id() {
+    return target.id();
+  }
+
+  /** A member has continued the archive, which the survey may have been waiting for. */
+  void onFirstMember() {
+    surveyLane.wake();
   }
 
   void onWritten(Segment segment) {
@@ -136,35 +151,92 @@ public final class OffSiteCopy {
   }
 
   void start() {
-    logLane.thread.start();
-    filesLane.thread.start();
+    surveyLane.start();
+    logLane.start();
+    filesLane.start();
   }
 
   /** Gives the newest log a few seconds. What is left follows after the next start. */
   void stop() {
-    isStopped = true;
-    filesLane.thread.interrupt();
-    try {
-      logLane.thread.join(STOP_TIMEOUT.toMillis());
-    } catch (InterruptedException again) {
-      // The threads are daemons.
-    }
-    logLane.thread.interrupt();
+    filesLane.stop();
+    logLane.stopAfterPass(STOP_TIMEOUT);
+    surveyLane.stop();
   }
 
   /** Runs the passes that are due, for a caller that does not {@link #start} the threads. */
-  public void step() {
+  public void step() throws InterruptedException {
+    surveyLane.runIfDue();
     logLane.runIfDue();
     filesLane.runIfDue();
   }
 
-  private Duration copyNewLog() throws IOException {
+  /** The cluster has been replaced, and the archive is complete: uploads all that is missing. */
+  void finish() {
+    history.onClusterGone();
+    synchronized (newLog) {
+      newLog.clear();
+    }
+    workedNanos = clock.nanos();
+    isFinishing = true;
+    surveyLane.wake();
+    filesLane.wake();
+  }
+
+  /** After {@link #finish}: returns false once that is done, or has failed for a minute. */
+  boolean pollFinishing() {
+    if (mayUpload() && !filesLane.isFailing()) {
+      workedNanos = clock.nanos();
+    }
+    return !isFinished && clock.nanos() - workedNanos < FINISH_TIMEOUT.toNanos();
+  }
+
+  /**
+   * Warns if the bucket is not known to have all of these files.
+   *
+   * @param fate completes the sentence "indexes 5 to 9, which ..."
+   */
+  void warnOfMissing(Collection<FileName> files, String fate) {
+    Holdings held = survey.holdings();
+    Set<FileName> objects = held.sizes().keySet();
+    long first = Long.MAX_VALUE;
+    long last = 0;
+    for (FileName file : files) {
+      long next = file.isBase() ? file.firstIndex() : held.endOfLogAfter(file.firstIndex() - 1) + 1;
+      if (!objects.contains(file) && next <= file.lastIndex()) {
+        first = Math.min(first, next);
+        last = Math.max(last, file.lastIndex());
+      }
+    }
+    if (last != 0) {
+      log.warn(
+          (directory() + " is not known to have indexes " + first + " to " + last)
+              + (", which " + fate));
+    }
+  }
+
+  private @Nullable Duration surveyBucket() throws IOException, InterruptedException {
+    return clusterIds.get().isEmpty() ? null : survey.run(directory(), this::scan);
+  }
+
+  private Archive scan() throws IOException {
+    return upkeep.scan(clusterIds.get());
+  }
+
+  private boolean mayUpload() {
+    Verdict verdict = survey.verdict();
+    return verdict == Verdict.SAME || verdict == Verdict.UNKNOWN;
+  }
+
+  private @Nullable Duration copyNewLog() throws IOException {
+    if (survey.verdict() != Verdict.SAME) {
+      return null;
+    }
     List<Segment> segments;
     synchronized (newLog) {
       segments = List.copyOf(newLog);
     }
     for (Upload upload : joined(segments)) {
-      send(upload, target.directoryOf(upload.run().get(0).clusterId()));
+      send(upload);
       synchronized (newLog) {
         newLog.removeAll(upload.run());
       }
@@ -172,26 +244,29 @@ public final class OffSiteCopy {
     return LOG_INTERVAL;
   }
 
-  private Duration copyFiles() throws IOException {
-    clusterId = clusterId.isEmpty() ? clusterIds.get() : clusterId;
-    if (clusterId.isEmpty()) {
-      return FIRST_BASE_INTERVAL;
+  private @Nullable Duration copyFiles() throws IOException {
+    boolean isLastPass = isFinishing;
+    if (!mayUpload()) {
+      return null;
     }
-    Archive archive = upkeep.scan(clusterId);
-    if (archive.chains().isEmpty()) {
-      return FIRST_BASE_INTERVAL;
+    Archive archive = scan();
+    if (archive.chains().isEmpty() && !isLastPass) {
+      return null;
     }
-    if (listedNanos == null || clock.nanos() - listedNanos >= LIST_INTERVAL.toNanos()) {
-      list(archive);
+    if (survey.verdict() != Verdict.SAME) {
+      startNewChain(archive);
+      return null;
     }
     boolean isComplete = true;
     for (Upload upload : missing(archive)) {
-      isComplete &= send(upload, directory());
+      isComplete &= send(upload);
     }
-    Set<FileName> local = new HashSet<>();
-    archive.chains().forEach(chain -> local.add(nameOf(chain)));
-    archive.log().forEach(segment -> local.add(segment.name()));
-    confirmedNanos.keySet().retainAll(local);
+    if (isLastPass) {
+      isFinished = true;
+      return FILES_INTERVAL;
+    }
+    confirmedNanos.keySet().retainAll(ArchiveUpkeep.filesOf(archive));
+    confirmedNanos.keySet().retainAll(survey.holdings().sizes().keySet());
     deletions = 0;
     deleteReplaced(archive);
     if (isComplete && upkeep.coversPeriod(archive)) {
@@ -200,38 +275,32 @@ public final class OffSiteCopy {
     return FILES_INTERVAL;
   }
 
+  /** Nothing shows whose history the bucket's end is, so no log may continue it. */
+  private void startNewChain(Archive archive) throws IOException {
+    List<Chain> chains = archive.chains();
+    FileName base = chains.isEmpty() ? null : nameOf(chains.get(chains.size() - 1));
+    if (base == null || !survey.mayAdd(base)) {
+      throw new IOException(
+          ("neither the archive nor the cluster can confirm the end of " + directory())
+              + ", so the copy continues with the next base backup");
+    }
+    if (!survey.hasUploaded(base)) {
+      send(new Upload(base, List.of()));
+      surveyLane.wake();
+    }
+  }
+
   private BucketUrl directory() {
-    return target.directoryOf(clusterId);
+    return target.directoryOf(clusterIds.get());
   }
 
   private static FileName nameOf(Chain chain) {
     return FileName.ofBase(chain.base().index());
   }
 
-  /** Starts at the local archive's first index, so the copy's age does not add requests. */
-  private void list(Archive archive) throws IOException {
-    long first = archive.chains().get(0).base().index();
-    first = archive.log().isEmpty() ? first : Math.min(first, archive.log().get(0).firstIndex());
-    Holdings found = new Holdings();
-    listing = found;
-    ObjectStore.Visitor visitor =
-        item -> {
-          FileName name = FileName.parse(item.name());
-          if (name != null) {
-            found.add(name, item.sizeBytes());
-          }
-          return true;
-        };
-    store.list(directory(), "base-", FileName.ofBase(first - 1).toString(), visitor);
-    store.list(directory(), "log-", FileName.ofSegment(first, 0).toString(), visitor);
-    holdings = found;
-    confirmedNanos.keySet().retainAll(found.sizes().keySet());
-    listedNanos = clock.nanos();
-    mayDelete = true;
-  }
-
   /** The newest first, because a restore needs those. */
   private List<Upload> missing(Archive archive) {
+    Holdings holdings = survey.holdings();
     long leftToOtherLane;
     synchronized (newLog) {
       leftToOtherLane = newLog.isEmpty() ? Long.MAX_VALUE : newLog.element().firstIndex();
@@ -271,8 +340,12 @@ public final class OffSiteCopy {
   }
 
   /** Checks the local bytes, and uploads them. Returns false if they are damaged or gone. */
-  private boolean send(Upload upload, BucketUrl directory) throws IOException {
+  private boolean send(Upload upload) throws IOException {
     FileName name = upload.name();
+    BucketUrl directory = directory();
+    if (!survey.mayAdd(name)) {
+      throw new IOException("the history in " + directory + " is no longer confirmed");
+    }
     long size;
     try {
       if (upload.run().size() > 1) {
@@ -292,8 +365,7 @@ public final class OffSiteCopy {
       upkeep.wake();
       return false;
     }
-    listing.add(name, size);
-    holdings.add(name, size);
+    survey.onUploaded(name, size);
     if (name.isBase()) {
       log.info("copied " + name + " to " + directory);
     }
@@ -314,7 +386,7 @@ public final class OffSiteCopy {
         writer.verify(name.toString());
         confirmedNanos.put(name, clock.nanos());
       } else {
-        send(new Upload(name, List.of()), directory());
+        send(new Upload(name, List.of()));
       }
     } catch (NoSuchFileException | ArchiveException unusable) {
       // It replaces nothing.
@@ -325,7 +397,7 @@ public final class OffSiteCopy {
   private void deleteReplaced(Archive archive) throws IOException {
     NavigableMap<Long, FileName> local = new TreeMap<>();
     archive.log().forEach(segment -> local.put(segment.firstIndex(), segment.name()));
-    for (FileName object : holdings.segments()) {
+    for (FileName object : survey.holdings().segments()) {
       if (canDelete() && isReplaced(object, local)) {
         delete(object);
       }
@@ -375,7 +447,9 @@ public final class OffSiteCopy {
   }
 
   private boolean canDelete() {
-    return mayDelete && deletions < MAX_DELETIONS;
+    return survey.verdict() == Verdict.SAME
+        && clock.nanos() - deleteDueNanos >= 0
+        && deletions < MAX_DELETIONS;
   }
 
   /** A bucket may forbid this on purpose, so a failure is no fault of the copy. */
@@ -383,63 +457,10 @@ public final class OffSiteCopy {
     try {
       deletions++;
       store.delete(directory().child(object));
-      holdings.remove(object);
+      survey.holdings().remove(object);
     } catch (IOException refused) {
-      mayDelete = false;
+      deleteDueNanos = clock.nanos() + DELETE_PAUSE.toNanos();
       log.info("replaced objects stay in the bucket for now: " + refused.getMessage());
-    }
-  }
-
-  /** A thread that repeats a pass. */
-  private final class Lane {
-    final Thread thread;
-    private final String name;
-    private final Pass pass;
-    private @Nullable Long dueNanos;
-
-    Lane(String name, Pass pass) {
-      this.name = "copy-" + name;
-      this.pass = pass;
-      this.thread = new Thread(this::repeat, "kv-cli-" + this.name);
-      thread.setDaemon(true);
-    }
-
-    /** Ends with one more pass, unless it is interrupted. */
-    private void repeat() {
-      try {
-        while (!isStopped) {
-          runIfDue();
-          clock.sleep(POLL);
-        }
-        if (this == logLane) {
-          run();
-        }
-      } catch (InterruptedException stopped) {
-        // The archiver ends.
-      }
-    }
-
-    void runIfDue() {
-      if (dueNanos == null || clock.nanos() - dueNanos >= 0) {
-        run();
-      }
-    }
-
-    /** No fault of the bucket or its client may end the archiver. */
-    private void run() {
-      long startNanos = clock.nanos();
-      Duration pause = LOG_INTERVAL;
-      try {
-        pause = pass.run();
-        if (log.clear(name)) {
-          log.info("copying to " + target.url() + " works again");
-        }
-      } catch (IOException | RuntimeException failed) {
-        if (!thread.isInterrupted()) {
-          log.warn(name, "the off-site copy is behind, will retry: " + FileError.describe(failed));
-        }
-      }
-      dueNanos = startNanos + pause.toNanos();
     }
   }
 }

@@ -83,7 +83,7 @@ final class ProgressReports {
       }
     }
     if (copy != null) {
-      progress.setCopyIndex(copy.endIndex());
+      progress.setCopyIndex(copy.endIndex()).setCopyId(copy.id());
     }
     last = member.cluster().report(member.endpoint(), progress.build());
   }

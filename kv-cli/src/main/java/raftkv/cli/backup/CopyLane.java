@@ -1,0 +1,105 @@
+package raftkv.cli.backup;
+
+import java.io.IOException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import raftkv.bucket.BucketUrl;
+import raftkv.cli.common.FileError;
+
+/** A thread of the off-site copy that repeats one pass, and logs its failures. */
+final class CopyLane {
+  private static final Duration POLL = Duration.ofMillis(100);
+  private static final Duration WAIT_PAUSE = Duration.ofSeconds(1);
+  private static final Duration FAILURE_PAUSE = Duration.ofSeconds(10);
+
+  private final String name;
+  private final Pass pass;
+  private final BucketUrl url;
+  private final ArchiverLog log;
+  private final ArchiverClock clock;
+  private final Thread thread;
+  private long dueNanos;
+  private volatile boolean isWoken = true;
+  private volatile boolean isFailing;
+  private volatile boolean isStopped;
+
+  interface Pass {
+    /** Returns the time from its start to the next pass's, or null if it could not begin yet. */
+    @Nullable Duration run() throws IOException, InterruptedException;
+  }
+
+  CopyLane(String name, Pass pass, BucketUrl url, ArchiverLog log, ArchiverClock clock) {
+    this.name = "copy-" + name;
+    this.pass = pass;
+    this.url = url;
+    this.log = log;
+    this.clock = clock;
+    this.thread = new Thread(this::repeat, "kv-cli-" + this.name);
+    thread.setDaemon(true);
+  }
+
+  void start() {
+    thread.start();
+  }
+
+  /** Makes the next pass due now. */
+  void wake() {
+    isWoken = true;
+  }
+
+  /** Whether the last pass that began has failed. */
+  boolean isFailing() {
+    return isFailing;
+  }
+
+  void stop() {
+    thread.interrupt();
+  }
+
+  /** Stops after one more pass, or after the timeout. */
+  void stopAfterPass(Duration timeout) {
+    isStopped = true;
+    try {
+      thread.join(timeout.toMillis());
+    } catch (InterruptedException again) {
+      // The thread is a daemon.
+    }
+    stop();
+  }
+
+  private void repeat() {
+    try {
+      while (!isStopped) {
+        runIfDue();
+        clock.sleep(POLL);
+      }
+      wake();
+      runIfDue();
+    } catch (InterruptedException stopped) {
+      // The archiver ends.
+    }
+  }
+
+  /** No fault of the bucket or its client may end the archiver. */
+  void runIfDue() throws InterruptedException {
+    long startNanos = clock.nanos();
+    if (!isWoken && startNanos - dueNanos < 0) {
+      return;
+    }
+    isWoken = false;
+    try {
+      Duration pause = pass.run();
+      dueNanos = startNanos + (pause == null ? WAIT_PAUSE : pause).toNanos();
+      isFailing = isFailing && pause == null;
+      if (!isFailing && log.clear(name)) {
+        log.info("copying to " + url + " works again");
+      }
+    } catch (IOException | RuntimeException failed) {
+      dueNanos = startNanos + FAILURE_PAUSE.toNanos();
+      isFailing = true;
+      if (!thread.isInterrupted()) {
+        log.warn(name, "the off-site copy is behind, will retry: " + FileError.describe(failed));
+      }
+    }
+  }
+}
