@@ -35,6 +35,7 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.ObjectStorageClass;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
@@ -126,7 +127,10 @@ final class S3Store implements ObjectStore {
       items.add(new Item(directory.prefix().substring(nameStart), 0));
     }
     for (S3Object object : page.contents()) {
-      items.add(new Item(object.key().substring(nameStart), object.size()));
+      boolean isCold =
+          object.storageClass() == ObjectStorageClass.GLACIER
+              || object.storageClass() == ObjectStorageClass.DEEP_ARCHIVE;
+      items.add(new Item(object.key().substring(nameStart), object.size(), isCold));
     }
     return items;
   }

@@ -19,8 +19,16 @@ import java.util.function.LongConsumer;
  * object and the reason, but no credentials.
  */
 public interface ObjectStore {
-  /** An object, or a directory, whose name ends with a slash. */
-  record Item(String name, long sizeBytes) {}
+  /**
+   * An object, or a directory, whose name ends with a slash.
+   *
+   * @param isCold whether its storage class allows no download until it is retrieved
+   */
+  record Item(String name, long sizeBytes, boolean isCold) {
+    public Item(String name, long sizeBytes) {
+      this(name, sizeBytes, false);
+    }
+  }
 
   /** Receives a listing, which can be too long to keep. */
   interface Visitor {
