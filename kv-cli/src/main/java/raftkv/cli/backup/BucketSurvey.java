@@ -58,7 +58,7 @@ final class BucketSurvey {
   private volatile Result result;
 
   /** What a listing in progress has found. It must not miss what is uploaded meanwhile. */
-  private volatile Holdings listing = new Holdings();
+  private volatile Holdings uploadsTo = new Holdings();
 
   private @Nullable Long fullNanos;
 
@@ -70,31 +70,68 @@ final class BucketSurvey {
   /**
    * What a pass has found.
    *
-   * @param holdings the listing, and the uploads since
    * @param verdict null if the pass could not reach one
    * @param index the last index of the object that the verdict is about
    */
-  private record Result(
-      Holdings holdings, long listedNanos, @Nullable Verdict verdict, long index) {}
+  private record Result(Listing listing, @Nullable Verdict verdict, long index) {}
+
+  /**
+   * The objects that a pass has listed, and those uploaded since. A lifecycle rule may move older
+   * chains to cold storage. In the newest chain, a cold object counts as absent, like a damaged one.
+   */
+  private final class Listing implements ObjectStore.Visitor {
+    final long startNanos = clock.nanos();
+    final Holdings holdings = new Holdings();
+    final Set<FileName> stillDamaged = new HashSet<>();
+
+    /** The cold bases after the last readable one. A restore would choose the last of them. */
+    private final Map<FileName, Long> coldBases = new HashMap<>();
+
+    @Override
+    public boolean visit(ObjectStore.Item item) {
+      FileName name = FileName.parse(item.name());
+      if (name == null) {
+        return true;
+      } else if (damaged.contains(name)) {
+        stillDamaged.add(name);
+      } else if (name.isBase() && item.isCold()) {
+        coldBases.put(name, item.sizeBytes());
+      } else if (name.isBase()) {
+        coldBases.forEach(holdings::add);
+        coldBases.clear();
+        holdings.add(name, item.sizeBytes());
+      } else if (!item.isCold() || name.lastIndex() <= holdings.newestBaseIndex()) {
+        holdings.add(name, item.sizeBytes());
+      }
+      return true;
+    }
+
+    long endIndex() {
+      long base = holdings.newestBaseIndex();
+      return coldBases.keySet().stream().anyMatch(cold -> cold.lastIndex() > base)
+          ? 0
+          : holdings.endIndex();
+    }
+  }
 
   BucketSurvey(ObjectStore store, BucketHistory history, ArchiverLog log, ArchiverClock clock) {
     this.store = store;
     this.history = history;
     this.log = log;
     this.clock = clock;
-    this.result = new Result(listing, 0, null, 0);
+    this.result = new Result(new Listing(), null, 0);
   }
 
   /** What the bucket was last known to hold of the cluster's history. */
   Holdings holdings() {
     Result last = result;
-    return last.verdict == Verdict.SAME ? last.holdings : new Holdings();
+    return last.verdict == Verdict.SAME ? last.listing.holdings : new Holdings();
   }
 
   /** The last index that a restore from the bucket would reach; 0 while that is unknown. */
   long endIndex() {
     Result last = result;
-    return verdictOf(last) == Verdict.SAME ? last.holdings.endIndex() : 0;
+    return verdictOf(last) == Verdict.SAME ? last.listing.endIndex() : 0;
   }
 
   /** Whether the bucket's history is the cluster's; null without a recent result. */
@@ -103,7 +140,7 @@ final class BucketSurvey {
   }
 
   private @Nullable Verdict verdictOf(Result last) {
-    return clock.nanos() - last.listedNanos <= VALIDITY.toNanos() ? last.verdict : null;
+    return clock.nanos() - last.listing.startNanos <= VALIDITY.toNanos() ? last.verdict : null;
   }
 
   boolean mayAdd(FileName name) {
@@ -119,18 +156,17 @@ final class BucketSurvey {
 
   void onUploaded(FileName name, long sizeBytes) {
     damaged.remove(name);
-    listing.add(name, sizeBytes);
-    result.holdings.add(name, sizeBytes);
+    uploadsTo.add(name, sizeBytes);
+    result.listing.holdings.add(name, sizeBytes);
     proven.put(name, sizeBytes);
   }
 
   /** One pass; see {@link CopyLane.Pass}. */
   Duration run(BucketUrl directory, Scan local) throws IOException, InterruptedException {
-    long startNanos = clock.nanos();
-    Holdings found = list(directory, local);
-    Result next = new Result(found, startNanos, null, 0);
+    Listing found = list(directory, local);
+    Result next = new Result(found, null, 0);
     try {
-      next = judge(next, directory, local);
+      next = judge(found, directory, local);
     } catch (BucketHistory.DamagedObjectException damage) {
       damaged.add(damage.name());
       throw damage;
@@ -151,32 +187,21 @@ final class BucketSurvey {
   }
 
   /** The first listing is complete, since a segment of any age may reach into the newest chain. */
-  private Holdings list(BucketUrl directory, Scan local) throws IOException {
-    Holdings known = result.holdings;
-    Holdings found = new Holdings();
-    listing = found;
-    Set<FileName> stillDamaged = new HashSet<>();
-    ObjectStore.Visitor visitor =
-        item -> {
-          FileName name = FileName.parse(item.name());
-          if (name != null && damaged.contains(name)) {
-            stillDamaged.add(name);
-          } else if (name != null) {
-            found.add(name, item.sizeBytes());
-          }
-          return true;
-        };
-    store.list(directory, "base-", "", visitor);
-    long from = known.startOfLogAfter(found.newestBaseIndex());
+  private Listing list(BucketUrl directory, Scan local) throws IOException {
+    Holdings known = result.listing.holdings;
+    Listing found = new Listing();
+    uploadsTo = found.holdings;
+    store.list(directory, "base-", "", found);
+    long from = known.startOfLogAfter(found.holdings.newestBaseIndex());
     boolean isFull = fullNanos == null || clock.nanos() - fullNanos >= FULL_INTERVAL.toNanos();
     if (isFull) {
       from = Math.min(from, firstIndexOf(local.run()));
     } else {
-      found.addLogBefore(from, known);
+      found.holdings.addLogBefore(from, known);
     }
-    store.list(directory, "log-", FileName.ofSegment(from, 0).toString(), visitor);
-    fullNanos = isFull ? Long.valueOf(clock.nanos()) : fullNanos;
-    damaged.retainAll(stillDamaged);
+    store.list(directory, "log-", FileName.ofSegment(from, 0).toString(), found);
+    fullNanos = isFull ? Long.valueOf(found.startNanos) : fullNanos;
+    damaged.retainAll(found.stillDamaged);
     return found;
   }
 
@@ -185,11 +210,11 @@ final class BucketSurvey {
   }
 
   /** Log after a gap is not part of the chain, but proves nothing about the chain's end either. */
-  private Result judge(Result listed, BucketUrl directory, Scan local)
+  private Result judge(Listing listed, BucketUrl directory, Scan local)
       throws IOException, InterruptedException {
     Map<FileName, Long> all = listed.holdings.sizes();
     if (all.isEmpty() && !history.mayBegin()) {
-      return listed;
+      return new Result(listed, null, 0);
     }
     long base = listed.holdings.newestBaseIndex();
     Map<FileName, Long> chain = new HashMap<>(all);
@@ -209,7 +234,7 @@ final class BucketSurvey {
       proven.putAll(chain);
       history.forget();
     }
-    return new Result(listed.holdings, listed.listedNanos, verdict, index);
+    return new Result(listed, verdict, index);
   }
 
   /** The last object up to an index, and the last after it. A segment is preferred to a base. */
