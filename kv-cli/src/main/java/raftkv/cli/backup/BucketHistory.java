@@ -96,9 +96,11 @@ final class BucketHistory {
    * Examines one object.
    *
    * @param all the cluster's objects
+   * @return null if a member is needed, and none has responded yet
    * @throws IOException if the bucket or the member that is needed does not respond
    */
-  Verdict compare(BucketUrl directory, FileName object, Set<FileName> all, Archive archive)
+  @Nullable Verdict compare(
+      BucketUrl directory, FileName object, Set<FileName> all, Archive archive)
       throws IOException, InterruptedException {
     if (different != null && all.contains(different)) {
       return Verdict.DIFFERENT;
@@ -106,7 +108,11 @@ final class BucketHistory {
     ends.keySet().retainAll(all);
     Verdict verdict = withArchive(directory, object, archive);
     if (verdict == Verdict.UNKNOWN && !isClusterGone) {
-      verdict = withMember(directory, endOf(directory, object));
+      Archiver.Source member = members.get();
+      if (member == null) {
+        return null;
+      }
+      verdict = withMember(member, directory, endOf(directory, object));
     }
     FileName earlier = verdict == Verdict.UNKNOWN ? lastOverlap(all, archive) : null;
     if (earlier != null && withArchive(directory, earlier, archive) == Verdict.DIFFERENT) {
@@ -171,13 +177,9 @@ final class BucketHistory {
         : Verdict.of(end.entries().endsWith(own.entries()));
   }
 
-  private Verdict withMember(BucketUrl directory, Block end)
+  private Verdict withMember(Archiver.Source member, BucketUrl directory, Block end)
       throws IOException, InterruptedException {
-    Archiver.Source member = members.get();
     String failure = "cannot compare " + directory + " with the cluster: ";
-    if (member == null) {
-      throw new IOException(failure + "no member has responded yet");
-    }
     try (Members.Log log = member.followLog(end.mark().index())) {
       FollowLogResponse first = HistoryCheck.next(log, MEMBER_TIMEOUT);
       Archiver.requireCluster(member.clusterId(), first.getHeader());

@@ -77,7 +77,8 @@ final class BucketSurvey {
 
   /**
    * The objects that a pass has listed, and those uploaded since. A lifecycle rule may move older
-   * chains to cold storage. In the newest chain, a cold object counts as absent, like a damaged one.
+   * chains to cold storage. In the newest chain, a cold object counts as absent, like a damaged
+   * one.
    */
   private final class Listing implements ObjectStore.Visitor {
     final long startNanos = clock.nanos();
@@ -176,11 +177,11 @@ final class BucketSurvey {
     if (next.verdict == Verdict.DIFFERENT) {
       log.warn(
           HISTORY,
-          ("nothing is copied: " + directory + " has another history of this cluster, which")
-              + (" differs at index " + next.index + ". A restore from there returns that history.")
+          ("nothing is copied: " + directory + " has another history of this cluster, up")
+              + (" to index " + next.index + ". A restore from there returns that history.")
               + " If the cluster was rolled back or cloned, give --copy-to a new prefix, or move"
               + " those objects away");
-    } else if (log.clear(HISTORY)) {
+    } else if (next.verdict != null && log.clear(HISTORY)) {
       log.info(directory + " no longer has another history");
     }
     return INTERVAL;
@@ -225,7 +226,9 @@ final class BucketSurvey {
     long index = 0;
     for (FileName object : newestOf(chain.keySet(), listed.holdings.endIndex())) {
       Verdict its = history.compare(directory, object, all.keySet(), local.run());
-      if (its != Verdict.SAME && verdict != Verdict.DIFFERENT) {
+      if (its == null || its == Verdict.DIFFERENT) {
+        return new Result(listed, its, object.lastIndex());
+      } else if (its == Verdict.UNKNOWN) {
         verdict = its;
         index = object.lastIndex();
       }

@@ -3,7 +3,6 @@ package raftkv.cli.backup;
 import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import raftkv.bucket.BucketUrl;
 import raftkv.cli.common.FileError;
 
 /** A thread of the off-site copy that repeats one pass, and logs its failures. */
@@ -14,7 +13,7 @@ final class CopyLane {
 
   private final String name;
   private final Pass pass;
-  private final BucketUrl url;
+  private final String activity;
   private final ArchiverLog log;
   private final ArchiverClock clock;
   private final Thread thread;
@@ -28,10 +27,11 @@ final class CopyLane {
     @Nullable Duration run() throws IOException, InterruptedException;
   }
 
-  CopyLane(String name, Pass pass, BucketUrl url, ArchiverLog log, ArchiverClock clock) {
+  /** The activity completes the sentence "... works again". */
+  CopyLane(String name, Pass pass, String activity, ArchiverLog log, ArchiverClock clock) {
     this.name = "copy-" + name;
     this.pass = pass;
-    this.url = url;
+    this.activity = activity;
     this.log = log;
     this.clock = clock;
     this.thread = new Thread(this::repeat, "kv-cli-" + this.name);
@@ -92,7 +92,7 @@ final class CopyLane {
       dueNanos = startNanos + (pause == null ? WAIT_PAUSE : pause).toNanos();
       isFailing = isFailing && pause == null;
       if (!isFailing && log.clear(name)) {
-        log.info("copying to " + url + " works again");
+        log.info(activity + " works again");
       }
     } catch (IOException | RuntimeException failed) {
       dueNanos = startNanos + FAILURE_PAUSE.toNanos();

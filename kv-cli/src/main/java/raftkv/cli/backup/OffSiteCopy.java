@@ -71,6 +71,8 @@ public final class OffSiteCopy {
   /** Per pass, so that a backlog of deletions does not delay a base. */
   private static final int MAX_DELETIONS = 1_000;
 
+  private static final String RETRIES = "copy-retries";
+
   private final ArchiveWriter writer;
   private final CopyTarget target;
   private final ObjectStore store;
@@ -120,10 +122,13 @@ public final class OffSiteCopy {
     this.clusterIds = clusterIds;
     this.history = new BucketHistory(writer, store, upkeep, members);
     this.survey = new BucketSurvey(store, history, log, clock);
-    this.surveyLane = new CopyLane("survey", this::surveyBucket, target.url(), log, clock);
-    this.logLane = new CopyLane("log", this::copyNewLog, target.url(), log, clock);
-    this.filesLane = new CopyLane("files", this::copyFiles, target.url(), log, clock);
+    this.surveyLane =
+        new CopyLane("survey", this::surveyBucket, "listing " + target.url(), log, clock);
+    this.logLane = new CopyLane("log", this::copyNewLog, "copying to " + target.url(), log, clock);
+    this.filesLane =
+        new CopyLane("files", this::copyFiles, "copying to " + target.url(), log, clock);
     this.deleteDueNanos = clock.nanos();
+    store.reportRetries(note -> log.warn(RETRIES, "the off-site copy is behind: " + note));
     upkeep.onPruned(files -> warnOfMissing(files, "the archive has just pruned"));
   }
 
@@ -284,8 +289,10 @@ public final class OffSiteCopy {
           ("neither the archive nor the cluster can confirm the end of " + directory())
               + ", so the copy continues with the next base backup");
     }
-    if (!survey.hasUploaded(base)) {
-      send(new Upload(base, List.of()));
+    if (!survey.hasUploaded(base) && send(new Upload(base, List.of()))) {
+      log.warn(
+          ("the older objects in " + directory() + " could not be compared with the cluster's")
+              + (" history: the copy continues from " + base));
       surveyLane.wake();
     }
   }
