@@ -3,7 +3,7 @@
 #
 #   bench/archive-copy.sh [--days N]
 #
-#   --days  the age of the copy (default 30). Its last two hours, at one write a second, are measured
+#   --days  the age of the copy (default 30). Its last day, at one write a second, is measured
 #
 # The real archiver runs in virtual time, with a model of a bucket whose requests take 20 ms. Needs the test classes
 # of e2e, which 'mvn -B verify' builds. Exits with code 1 if a check fails. The output is also in bench_archive-copy.log.

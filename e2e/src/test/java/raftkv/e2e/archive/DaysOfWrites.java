@@ -13,10 +13,9 @@ import raftkv.archive.ArchiveWriter;
  * and prints the last index, the number of objects, the requests per day and the greatest lag in
  * milliseconds.
  *
- * <p>Only the last two hours are measured. The first has the day's base and pruning, and the second
- * stands for the other 23. The days before have far fewer writes, but as many bases and merged
- * segments. They leave no small objects, so a bucket that forbids deletions would need up to 1,500
- * more requests a day for its listings.
+ * <p>Only the last day is measured. The days before have far fewer writes, but as many bases and
+ * merged segments. They leave no small objects, so a bucket that forbids deletions would need up to
+ * 1,500 more requests a day for its hourly listings.
  */
 final class DaysOfWrites {
   private static final int KEEP = 7;
@@ -39,7 +38,7 @@ final class DaysOfWrites {
       site.bucket.allowsDeletion = Boolean.parseBoolean(arguments[2]);
       DaysOfWrites days = new DaysOfWrites(site);
       days.age(Integer.parseInt(arguments[1]));
-      long requests = days.measureAnHour() + 23 * days.measureAnHour();
+      long requests = days.measureADay();
       Path copy = Files.createDirectory(directory.resolve("copy"));
       for (Map.Entry<String, byte[]> object : site.bucket.objects.entrySet()) {
         Files.write(copy.resolve(Path.of(object.getKey()).getFileName()), object.getValue());
@@ -85,10 +84,10 @@ final class DaysOfWrites {
     site.startArchiver();
   }
 
-  private long measureAnHour() {
+  private long measureADay() {
     long before = site.bucket.requests;
     long copied = site.bucket.endOf(site.cluster.id());
-    for (long end = site.now + Site.HOUR; site.now < end; ) {
+    for (long end = site.now + Site.DAY; site.now < end; ) {
       long uploads = site.bucket.uploads;
       site.run(1, 1);
       long uploadMillis = (site.bucket.uploads - uploads) * REQUEST_MILLIS;

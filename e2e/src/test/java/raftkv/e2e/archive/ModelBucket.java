@@ -5,9 +5,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
@@ -25,7 +27,12 @@ final class ModelBucket implements ObjectStore {
   private static final int PAGE = 1_000;
 
   final NavigableMap<String, byte[]> objects = new TreeMap<>();
+  final Set<String> cold = new HashSet<>();
   final List<String> downloads = new ArrayList<>();
+
+  /** The prefix that the archiver copies to. */
+  BucketUrl url = URL;
+
   Supplier<Fault> faults = () -> Fault.NONE;
   Runnable afterDeletion = () -> {};
   boolean allowsDeletion = true;
@@ -74,7 +81,8 @@ final class ModelBucket implements ObjectStore {
       }
       int slash = next.getKey().indexOf('/', start.length());
       key = slash < 0 ? next.getKey() : next.getKey().substring(0, slash + 1);
-      if (!visitor.visit(new Item(key.substring(start.length()), next.getValue().length))) {
+      String name = key.substring(start.length());
+      if (!visitor.visit(new Item(name, next.getValue().length, cold.contains(key)))) {
         return;
       }
       key += slash < 0 ? "" : "~";
@@ -87,7 +95,12 @@ final class ModelBucket implements ObjectStore {
   @Override
   public void put(BucketUrl object, byte[] bytes) throws IOException {
     uploads++;
-    request(allowsWrites, () -> objects.put(object.key(), bytes));
+    request(
+        allowsWrites,
+        () -> {
+          cold.remove(object.key());
+          objects.put(object.key(), bytes);
+        });
   }
 
   @Override
@@ -103,7 +116,7 @@ final class ModelBucket implements ObjectStore {
 
   @Override
   public boolean get(BucketUrl object, Path file, LongConsumer progress) throws IOException {
-    request(true, () -> downloads.add(object.name()));
+    request(!cold.contains(object.key()), () -> downloads.add(object.name()));
     byte[] bytes = objects.get(object.key());
     if (bytes != null) {
       Files.write(file, bytes);
@@ -116,14 +129,33 @@ final class ModelBucket implements ObjectStore {
     request(
         allowsDeletion,
         () -> {
-          objects.remove(object.key());
+          expire(object.key());
           afterDeletion.run();
         });
   }
 
+  void expire(String key) {
+    objects.remove(key);
+    cold.remove(key);
+  }
+
+  /** Serves a tool on another machine, which has none of the archiver's troubles. */
+  <T> T withoutFaults(Supplier<T> tool) {
+    Supplier<Fault> archivers = faults;
+    boolean mayWrite = allowsWrites;
+    faults = () -> Fault.NONE;
+    allowsWrites = true;
+    try {
+      return tool.get();
+    } finally {
+      faults = archivers;
+      allowsWrites = mayWrite;
+    }
+  }
+
   /** The bases, and then the segments by their first index. */
   List<FileName> filesOf(String clusterId) {
-    String start = URL.child(clusterId).keyPrefix();
+    String start = url.child(clusterId).keyPrefix();
     return objects.subMap(start, start + "~").keySet().stream()
         .map(key -> FileName.parse(key.substring(start.length())))
         .toList();

@@ -25,7 +25,7 @@ final class ModelMembers implements Members {
   static final int COUNT = 3;
 
   /** A member keeps this many entries, and the hashes of fewer. */
-  private static final int HISTORY = 40;
+  static final int HISTORY = 40;
 
   private static final int HASHES = 4;
 
@@ -93,6 +93,7 @@ final class ModelMembers implements Members {
   @Override
   public CompletableFuture<?> report(int endpoint, ReportBackupRequest report) {
     lastReport = report;
+    site.status.onReport(report);
     return CompletableFuture.completedFuture(report);
   }
 

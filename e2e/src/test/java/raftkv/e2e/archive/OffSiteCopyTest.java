@@ -2,15 +2,18 @@ package raftkv.e2e.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static raftkv.e2e.archive.ModelBucket.URL;
 import static raftkv.e2e.archive.Site.DAY;
 import static raftkv.e2e.archive.Site.MINUTE;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,6 +144,130 @@ class OffSiteCopyTest {
     idle(Site.HOUR);
 
     assertThat(objects()).contains(base);
+  }
+
+  private String log() {
+    return site.log.toString(UTF_8);
+  }
+
+  private void loseTheDirectory() throws IOException {
+    site.close();
+    Files.move(site.archive, directory.resolve("lost"));
+  }
+
+  private void requireCurrentCopy() {
+    site.idle(2 * MINUTE);
+    assertThat(site.status.promisedIndex()).isEqualTo(site.cluster.lastIndex());
+    assertThat(drill()).startsWith("CLEAN").contains("lastIndex=" + site.cluster.lastIndex());
+  }
+
+  @Test
+  void aNewDirectoryContinuesTheCopyOfTheSameHistory() throws IOException {
+    days(2);
+    site.run(5_000, 1);
+    site.idle(MINUTE);
+    loseTheDirectory();
+    site.run(10_000, 1);
+
+    site.startArchiver();
+
+    requireCurrentCopy();
+    assertThat(log()).doesNotContain("WARN");
+  }
+
+  @Test
+  void anEndThatNobodyCanConfirmIsNotPromisedUntilALaterBaseIsCopied() throws IOException {
+    days(1);
+    loseTheDirectory();
+    site.run(2 * MINUTE, 1);
+    site.bucket.allowsWrites = false;
+    site.startArchiver();
+    site.idle(5 * MINUTE);
+    assertThat(site.status.promisedIndex()).isZero();
+    assertThat(site.bucket.downloads).as("once, and not by every pass").hasSize(1);
+
+    site.restart();
+    site.bucket.allowsWrites = true;
+
+    requireCurrentCopy();
+    assertThat(log()).contains("could not be compared with the cluster's history");
+  }
+
+  @Test
+  void aDamagedEndIsUploadedAgainAfterARestart() {
+    site.run(5_000, 1);
+    site.idle(MINUTE);
+    damage(objects().get(objects().size() - 1));
+
+    site.restart();
+
+    requireCurrentCopy();
+    assertThat(log()).contains("is damaged, and counts as missing");
+  }
+
+  @Test
+  void anAbandonedDirectoryDoesNotBeginANewPrefix() {
+    site.run(5_000, 1);
+    site.idle(MINUTE);
+    site.cluster = site.cluster.twinUntil(site.cluster.lastIndex() - 3);
+    site.bucket.objects.clear();
+    site.restart();
+
+    assertThatThrownBy(() -> site.run(5_000, 0)).hasMessageContaining("a new prefix");
+
+    assertThat(site.bucket.objects).isEmpty();
+  }
+
+  @Test
+  void objectsOfAClonedClusterEndThePromiseUntilTheyAreRemoved() throws IOException {
+    site.run(5_000, 1);
+    site.idle(MINUTE);
+    Set<String> own = Set.copyOf(site.bucket.objects.keySet());
+    try (Site clone = new Site(directory.resolve("clone"), KEEP, 15)) {
+      clone.cluster = site.cluster.twinUntil(site.cluster.lastIndex());
+      clone.startArchiver();
+      clone.run(5_000, 0);
+      clone.run(20_000, 1);
+      clone.idle(MINUTE);
+      clone.bucket.objects.forEach(site.bucket.objects::putIfAbsent);
+    }
+
+    site.idle(MINUTE);
+    assertThat(site.status.promisedIndex()).isZero();
+    assertThat(log()).contains("has another history");
+
+    site.bucket.objects.keySet().retainAll(own);
+    requireCurrentCopy();
+  }
+
+  @Test
+  void chainsThatArePrunedDuringAnOutageAreReportedAsMissing() {
+    days(1);
+    long copied = site.cluster.lastIndex();
+    site.bucket.faults = () -> ModelBucket.Fault.REFUSED;
+
+    days(KEEP + 2);
+
+    assertThat(log())
+        .containsPattern(
+            "not known to have indexes " + (copied + 1) + " to \\d+, which the archive has just");
+  }
+
+  @Test
+  void onlyTheFirstListingGrowsWithTheAgeOfACopy() {
+    site.bucket.allowsDeletion = false;
+    days(KEEP + 2);
+    long old = site.cluster.firstIndex() + 2;
+    for (int i = 0; i < 20_000; i++) {
+      site.bucket.objects.put(keyOf(FileName.ofSegment(old, old)) + i, new byte[0]);
+    }
+    site.restart();
+    site.idle(MINUTE);
+    long before = site.bucket.requests;
+
+    site.idle(2 * Site.HOUR);
+
+    assertThat(site.bucket.requests - before).as("two for each half minute").isBetween(480L, 490L);
   }
 
   @Test

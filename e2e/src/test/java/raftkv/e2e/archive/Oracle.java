@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import raftkv.admin.Surroundings;
@@ -25,9 +26,11 @@ import raftkv.proto.kv.v1.ArchiveRange;
 import raftkv.raft.ClusterId;
 
 /**
- * Checks four rules, each named in its failures.
+ * Checks five rules, each named in its failures.
  *
  * <ul>
+ *   <li>invariant: whatever the status last promised, a restore from the bucket alone returns at
+ *       least that, of the live history, or the status corrects itself within a minute.
  *   <li>state: a restore gives the model's state at that point, or is refused.
  *   <li>promise: everything within the period and outside a reported gap can be restored.
  *   <li>status: the archiver's report claims no more than that, and hides no fault.
@@ -40,6 +43,7 @@ final class Oracle {
 
   private static final long EARLY_MILLIS = LATE_MILLIS + 5_000;
   private static final Pattern INDEX = Pattern.compile("(?:as of|the state at) index (\\d+)");
+  private static final Pattern KEY = Pattern.compile("(?m)^(k\\d+)\t\"?(\\w+)");
   private static final Set<ExitCode> REFUSALS = Set.of(ExitCode.USAGE, ExitCode.DAMAGED);
   private static final long REFUSED = -1;
 
@@ -52,6 +56,9 @@ final class Oracle {
 
   /** Until then, a range that starts after the last reported index follows a gap, not pruning. */
   private long reportedUntilMillis;
+
+  /** Whether something else than the archiver has changed what the bucket restores. */
+  private boolean areBucketPromisesSuspended;
 
   private String lastOutput = "";
 
@@ -69,6 +76,52 @@ final class Oracle {
     this.site = site;
     this.random = random;
     this.periodMillis = (keep - 1) * Site.DAY;
+  }
+
+  void checkInvariant() {
+    checkInvariant(this::liveEndOfBucket);
+  }
+
+  /** The same for another kind of restore, which returns its index. */
+  void checkInvariant(LongSupplier restore) {
+    if (!keepsPromise(restore)) {
+      site.idle(Site.MINUTE);
+      require(
+          keepsPromise(restore),
+          "invariant: the status promises index "
+              + site.status.promisedIndex()
+              + ": "
+              + lastOutput);
+    }
+  }
+
+  private boolean keepsPromise(LongSupplier restore) {
+    long promised = site.status.promisedIndex();
+    return promised == 0 || site.bucket.withoutFaults(restore::getAsLong) >= promised;
+  }
+
+  /** The index that the bucket restores, unless that is refused, or not the cluster's state. */
+  private long liveEndOfBucket() {
+    ModelCluster live = site.cluster;
+    call("extract", urlOf(live), "--prefix=", "--scratch-dir=" + site.archive.getParent());
+    long index = index();
+    boolean isLive =
+        live.firstIndex() <= index
+            && index <= live.lastIndex()
+            && keysIn(lastOutput).equals(live.keysAt(index));
+    return isLive ? index : REFUSED;
+  }
+
+  /** Repeats the manual's command on a machine whose node is never started. */
+  long rehearse(Path node) {
+    call("restore", urlOf(site.cluster), "--id=1", "--data-dir=" + node, "--replace", "--again");
+    return index();
+  }
+
+  /** Until the next {@link #checkBucket}. The invariant still applies. */
+  void suspendBucketPromises() {
+    areBucketPromisesSuspended = true;
+    copied.clear();
   }
 
   /** Checks the last report of an archiver that has had time to catch up. */
@@ -117,6 +170,8 @@ final class Oracle {
     long end = cluster.lastIndex();
     long reported = site.members.lastReport.getCopyIndex();
     require(reported == end, "copy: it ends at " + reported);
+    require(site.status.lag().isZero(), "status: the copy lags by " + site.status.lag());
+    areBucketPromisesSuspended = false;
     checkBucketKeepsPromises();
     require(extract(cluster, urlOf(cluster)) == end, "copy: its end is refused: " + lastOutput);
     if (!copied.isEmpty()) {
@@ -137,13 +192,16 @@ final class Oracle {
     }
     long reported = site.members.lastReport.getCopyIndex();
     require(
-        reported < site.cluster.firstIndex() || site.bucket.endOf(site.cluster.id()) >= reported,
+        areBucketPromisesSuspended
+            || reported < site.cluster.firstIndex()
+            || site.bucket.endOf(site.cluster.id()) >= reported,
         "copy: lost its end, index " + reported);
   }
 
   /** Returns the new cluster's first index. */
   long restoreFromBucket(Path node, long until) {
-    run("restore", urlOf(site.cluster), "--id=1", "--data-dir=" + node, "--until=" + until);
+    String[] options = {"--id=1", "--data-dir=" + node, "--until=" + until};
+    site.bucket.withoutFaults(() -> call("restore", urlOf(site.cluster), options));
     Matcher start = Pattern.compile("goes on at index (\\d+)").matcher(lastOutput);
     require(index() == until && start.find(), "copy: restore failed: " + lastOutput);
     return Long.parseLong(start.group(1));
@@ -157,8 +215,8 @@ final class Oracle {
         Long.parseUnsignedLong(id.group(1), 16), Long.parseUnsignedLong(id.group(2), 16));
   }
 
-  private static Object urlOf(ModelCluster cluster) {
-    return ModelBucket.URL.child(cluster.id());
+  private Object urlOf(ModelCluster cluster) {
+    return site.bucket.url.child(cluster.id());
   }
 
   /** Damage ends the promises that may depend on the file. */
@@ -232,14 +290,15 @@ final class Oracle {
     long index = index();
     if (index != REFUSED) {
       require(index >= cluster.firstIndex(), "state: got an earlier cluster's index " + index);
-      Map<String, String> keys = new TreeMap<>();
-      Pattern.compile("(?m)^(k\\d+)\t\"?(\\w+)")
-          .matcher(out)
-          .results()
-          .forEach(line -> keys.put(line.group(1), line.group(2)));
-      require(keys.equals(cluster.keysAt(index)), "state: at " + index + " got " + out);
+      require(keysIn(out).equals(cluster.keysAt(index)), "state: at " + index + " got " + out);
     }
     return index;
+  }
+
+  private static Map<String, String> keysIn(String output) {
+    Map<String, String> keys = new TreeMap<>();
+    KEY.matcher(output).results().forEach(line -> keys.put(line.group(1), line.group(2)));
+    return keys;
   }
 
   private long index() {
@@ -254,6 +313,14 @@ final class Oracle {
   }
 
   String run(String tool, Object source, String... options) {
+    ExitCode code = call(tool, source, options);
+    require(
+        code == ExitCode.CLEAN || REFUSALS.contains(code) || !site.bucket.allowsWrites,
+        "state: " + lastOutput);
+    return lastOutput;
+  }
+
+  private ExitCode call(String tool, Object source, String... options) {
     List<String> words = new ArrayList<>(List.of(tool, source.toString()));
     words.addAll(List.of(options));
     ByteArrayOutputStream output = new ByteArrayOutputStream();
@@ -263,10 +330,7 @@ final class Oracle {
         Tools.run(
             words.toArray(String[]::new), print, print, () -> 0, site.now, task -> {}, bucket);
     lastOutput = code.name() + "\n" + output.toString(UTF_8);
-    require(
-        code == ExitCode.CLEAN || REFUSALS.contains(code) || !site.bucket.allowsWrites,
-        "state: " + lastOutput);
-    return output.toString(UTF_8);
+    return code;
   }
 
   static void require(boolean holds, String failure) {

@@ -71,7 +71,33 @@ class PlantedArchiveBugsTest {
         BACKUP + "OffSiteCopy.java",
         "isComplete && upkeep.coversPeriod(archive)",
         "isComplete",
-        "copy: lost");
+        "copy: lost"),
+    A_REPEATED_RESTORE_TRUSTS_ITS_RECEIPT(
+        "kv-server/src/main/java/raftkv/admin/RestoreTool.java",
+        "repeated != null && hasReplacedSource(options, directory)",
+        "repeated != null",
+        "invariant:"),
+    TRUSTS_THE_NAMES_IN_THE_BUCKET(
+        BACKUP + "BucketSurvey.java",
+        "history.compare(directory, object, all.keySet(), local.run())",
+        "Verdict.SAME",
+        "invariant:"),
+    LISTS_THE_BUCKET_ONLY_ONCE_AN_HOUR(
+        BACKUP + "BucketSurvey.java",
+        "Listing found = list(directory, local);",
+        "if (fullNanos != null && clock.nanos() - fullNanos < FULL_INTERVAL.toNanos()) {"
+            + " Listing old = new Listing();"
+            + " result.listing.holdings.sizes().forEach(old.holdings::add);"
+            + " result = new Result(old, result.verdict, result.index); return INTERVAL; }"
+            + " Listing found = list(directory, local);",
+        "invariant:"),
+    SETS_ASIDE_WITHOUT_AN_UPLOAD(
+        BACKUP + "Archiver.java",
+        "copy == null || !copy.pollFinishing()",
+        "found != null",
+        "copy: set aside"),
+    SETS_ASIDE_WITHOUT_A_WARNING(
+        BACKUP + "OffSiteCopy.java", "if (last != 0) {", "if (last < 0) {", "copy: set aside");
 
     final String file;
     final String before;

@@ -21,7 +21,8 @@ import raftkv.cli.backup.CopyTarget;
  * write, and otherwise by hours.
  */
 final class Site implements ArchiverClock, AutoCloseable {
-  static final long MINUTE = 60_000;
+  static final long SECOND = 1_000;
+  static final long MINUTE = 60 * SECOND;
   static final long HOUR = 60 * MINUTE;
   static final long DAY = 24 * HOUR;
 
@@ -33,6 +34,7 @@ final class Site implements ArchiverClock, AutoCloseable {
   final Path archive;
   final ModelMembers members = new ModelMembers(this);
   final ModelBucket bucket = new ModelBucket();
+  final ModelStatus status = new ModelStatus(this);
   final ByteArrayOutputStream log = new ByteArrayOutputStream();
   ModelCluster cluster = ModelCluster.founded();
 
@@ -68,7 +70,7 @@ final class Site implements ArchiverClock, AutoCloseable {
             Duration.ofDays(1),
             Duration.ofHours(1),
             mergeFiles,
-            new CopyTarget(ModelBucket.URL, bucket),
+            new CopyTarget(bucket.url, bucket),
             false);
     writer = ArchiveWriter.open(archive);
     archiver =
@@ -83,6 +85,38 @@ final class Site implements ArchiverClock, AutoCloseable {
     if (writer != null) {
       writer.close();
     }
+  }
+
+  void kill() {
+    try {
+      close();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  void restart() {
+    kill();
+    try {
+      startArchiver();
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
+  }
+
+  /** Lets time pass without writes, in steps that are shorter than the archiver's intervals. */
+  void idle(long millis) {
+    for (long end = now + millis; now < end; ) {
+      run(Math.min(5 * SECOND, end - now), 0);
+    }
+  }
+
+  /** Runs until {@link #succeeded} has grown, for at most two minutes, and takes the first base. */
+  void awaitSuccessor(int succeededBefore) {
+    for (long end = now + 2 * MINUTE; succeeded == succeededBefore && now < end; ) {
+      run(1, 0);
+    }
+    run(5 * SECOND, 0);
   }
 
   /** Lets time pass, and runs the upkeep whenever it is due. */
@@ -103,14 +137,9 @@ final class Site implements ArchiverClock, AutoCloseable {
   /** Runs the passes of the off-site copy that are due. An archiver that is killed restarts. */
   void copy() {
     try {
-      try {
-        Objects.requireNonNull(Objects.requireNonNull(archiver).copy()).step();
-      } catch (ModelBucket.Kill kill) {
-        close();
-        startArchiver();
-      }
-    } catch (IOException failed) {
-      throw new UncheckedIOException(failed);
+      Objects.requireNonNull(Objects.requireNonNull(archiver).copy()).step();
+    } catch (ModelBucket.Kill kill) {
+      restart();
     } catch (InterruptedException interrupted) {
       throw new IllegalStateException(interrupted);
     }
@@ -170,6 +199,7 @@ final class Site implements ArchiverClock, AutoCloseable {
   void advance(long millis) {
     long writes = writesPerSecond * millis / 1_000;
     now += millis;
+    status.poll();
     for (long i = 0; i < writes; i++) {
       write();
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static raftkv.e2e.archive.Site.DAY;
 import static raftkv.e2e.archive.Site.HOUR;
 import static raftkv.e2e.archive.Site.MINUTE;
+import static raftkv.e2e.archive.Site.SECOND;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,14 +19,14 @@ import raftkv.proto.kv.v1.ArchiveFault;
 /** One seed: three weeks of incidents, with the {@link Oracle}'s checks after each. */
 public final class Weeks {
   private static final long LENGTH = 21 * DAY;
-  private static final long SECOND = 1_000;
   private static final long[] SKEWS = {HOUR, -HOUR, 30 * SECOND, -30 * SECOND, 9 * DAY, -9 * DAY};
 
   private final Path directory;
   private final Random random;
   private final Site site;
   private final Oracle oracle;
-  private final ModelCopier copier;
+  private final BucketIncidents bucketIncidents;
+  private ModelCopier copier;
   private final int keep;
   private final StringBuilder incidents = new StringBuilder();
 
@@ -43,7 +44,11 @@ public final class Weeks {
     BUCKET_FLAKY,
     KILLED_WHILE_COPYING,
     TWIN,
-    RESTORED
+    RESTORED,
+    REHEARSED,
+    LIFECYCLE_RULE,
+    ROLLED_BACK,
+    RESTORED_WHILE_UPLOADS_FAIL
   }
 
   private Weeks(long seed, Path directory) throws IOException {
@@ -52,6 +57,7 @@ public final class Weeks {
     this.keep = 2 + random.nextInt(6);
     this.site = new Site(directory.resolve("archive"), keep, 3 + random.nextInt(6));
     this.oracle = new Oracle(site, random, keep);
+    this.bucketIncidents = new BucketIncidents(site, oracle, random, directory);
     this.copier = new ModelCopier(site, directory.resolve("copy"));
     site.bucket.allowsDeletion = random.nextInt(5) > 0;
     site.bucket.afterDeletion = oracle::checkBucketKeepsPromises;
@@ -87,6 +93,7 @@ public final class Weeks {
       happen(incident);
       site.run(3 * SECOND, 1);
       long time = from + random.nextLong(site.now - from - SECOND);
+      oracle.checkInvariant();
       settle();
       oracle.checkTime(time, incident == Incident.WRITES || incident == Incident.MEMBER_DOWN);
       oracle.checkStatus();
@@ -135,6 +142,16 @@ public final class Weeks {
               () -> random.nextInt(3) == 0 ? ModelBucket.Fault.KILL : ModelBucket.Fault.NONE);
       case TWIN -> twin();
       case RESTORED -> restored();
+      case REHEARSED -> bucketIncidents.rehearse();
+      case LIFECYCLE_RULE -> bucketIncidents.applyLifecycleRule();
+      case ROLLED_BACK -> {
+        bucketIncidents.rollBack();
+        copier = new ModelCopier(site, directory.resolve("copy-" + site.now));
+      }
+      case RESTORED_WHILE_UPLOADS_FAIL -> {
+        bucketIncidents.restoreWhileUploadsFail();
+        copier.copy();
+      }
     }
   }
 
@@ -214,6 +231,7 @@ public final class Weeks {
     oracle.onNewArchive();
     site.startArchiver();
     site.run(5 * SECOND, 0);
+    oracle.checkInvariant();
   }
 
   private void bucketDown() {
@@ -230,6 +248,7 @@ public final class Weeks {
   private void writeWhile(Supplier<ModelBucket.Fault> faults) {
     site.bucket.faults = faults;
     site.run(SECOND + seconds(25), 1);
+    oracle.checkInvariant();
     site.run(6 * MINUTE, 0);
     site.run(random.nextBoolean() ? MINUTE : DAY, 0);
     site.run(3 * SECOND, 0);
@@ -264,11 +283,8 @@ public final class Weeks {
         "copy: indexes repeat: " + List.of(end, abandoned, start));
     site.cluster = site.cluster.restored(start, oracle.restoredId());
     oracle.onNewArchive();
-    int before = site.succeeded;
-    for (int i = 0; i < 100 && site.succeeded == before; i++) {
-      site.run(1, 0);
-    }
-    site.run(5 * SECOND, 0);
+    site.status.restart();
+    site.awaitSuccessor(site.succeeded);
     copier.copy();
   }
 
