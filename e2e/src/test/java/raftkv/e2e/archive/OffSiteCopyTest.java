@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.archive.FileName;
@@ -254,6 +255,7 @@ class OffSiteCopyTest {
   }
 
   @Test
+  @Tag("long")
   void onlyTheFirstListingGrowsWithTheAgeOfACopy() {
     site.bucket.allowsDeletion = false;
     days(KEEP + 2);
@@ -331,6 +333,30 @@ class OffSiteCopyTest {
     site.run(20_000, 0);
 
     assertThat(site.succeeded).isOne();
+  }
+
+  @Test
+  void aRestartDoesNotEndTheWaitForTheOldArchivesCopy() {
+    days(1);
+    String old = site.cluster.id();
+    long end = site.cluster.lastIndex();
+    site.bucket.allowsWrites = false;
+    site.run(5_000, 1);
+    site.run(2_000, 0);
+    long start = oracle.restoreFromBucket(directory.resolve("first"), end);
+    site.cluster = site.cluster.twinUntil(end).restored(start, oracle.restoredId());
+    site.run(40_000, 0);
+    site.restart();
+    site.run(40_000, 0);
+    assertThat(site.succeeded).isZero();
+
+    site.bucket.allowsWrites = true;
+    site.awaitSuccessor(0);
+
+    assertThat(site.bucket.endOf(old)).isEqualTo(end + 5);
+    assertThat(log())
+        .contains("the restored cluster lacks indexes " + (end + 1) + " to " + (end + 5))
+        .doesNotContain("not known to have");
   }
 
   @Test

@@ -20,6 +20,7 @@ final class CopyLane {
   private long dueNanos;
   private volatile boolean isWoken = true;
   private volatile boolean isFailing;
+  private volatile boolean isLastPassDue;
   private volatile boolean isStopped;
 
   interface Pass {
@@ -53,12 +54,13 @@ final class CopyLane {
   }
 
   void stop() {
+    isStopped = true;
     thread.interrupt();
   }
 
   /** Stops after one more pass, or after the timeout. */
   void stopAfterPass(Duration timeout) {
-    isStopped = true;
+    isLastPassDue = true;
     try {
       thread.join(timeout.toMillis());
     } catch (InterruptedException again) {
@@ -69,12 +71,14 @@ final class CopyLane {
 
   private void repeat() {
     try {
-      while (!isStopped) {
+      while (!isStopped && !isLastPassDue) {
         runIfDue();
         clock.sleep(POLL);
       }
-      wake();
-      runIfDue();
+      if (!isStopped) {
+        wake();
+        runIfDue();
+      }
     } catch (InterruptedException stopped) {
       // The archiver ends.
     }
@@ -97,7 +101,7 @@ final class CopyLane {
     } catch (IOException | RuntimeException failed) {
       dueNanos = startNanos + FAILURE_PAUSE.toNanos();
       isFailing = true;
-      if (!thread.isInterrupted()) {
+      if (!isStopped) {
         log.warn(name, "the off-site copy is behind, will retry: " + FileError.describe(failed));
       }
     }

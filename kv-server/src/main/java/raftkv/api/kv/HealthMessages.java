@@ -51,7 +51,7 @@ final class HealthMessages {
             : condition.isServing() && !status.getClientPortClosed());
   }
 
-  private static BackupStatus backups(StatusResponse status) {
+  static BackupStatus backups(StatusResponse status) {
     var known = status.getBackups();
     return new BackupStatus(
         status.getLastBackupMs(),
