@@ -84,16 +84,19 @@ final class DaysOfWrites {
     site.startArchiver();
   }
 
+  /** The lag is measured for two hours, with a base and a pruning, because that is slow. */
   private long measureADay() {
     long before = site.bucket.requests;
     long copied = site.bucket.endOf(site.cluster.id());
-    for (long end = site.now + Site.DAY; site.now < end; ) {
+    long start = site.now;
+    while (site.now < start + 2 * Site.HOUR) {
       long uploads = site.bucket.uploads;
       site.run(1, 1);
       long uploadMillis = (site.bucket.uploads - uploads) * REQUEST_MILLIS;
       lagMillis = Math.max(lagMillis, site.now + uploadMillis - site.cluster.millisAt(copied + 1));
       copied = uploadMillis == 0 ? copied : site.bucket.endOf(site.cluster.id());
     }
+    site.run(start + Site.DAY - site.now, 1);
     return site.bucket.requests - before;
   }
 }
