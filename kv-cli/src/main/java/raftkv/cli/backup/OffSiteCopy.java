@@ -198,9 +198,9 @@ public final class OffSiteCopy {
   /**
    * Warns if the bucket is not known to have all of these files.
    *
-   * @param fate completes the sentence "indexes 5 to 9, which ..."
+   * @param clause completes the sentence "indexes 5 to 9, which ..."
    */
-  void warnOfMissing(Collection<FileName> files, String fate) {
+  void warnOfMissing(Collection<FileName> files, String clause) {
     Holdings held = survey.holdings();
     Set<FileName> objects = held.sizes().keySet();
     long first = Long.MAX_VALUE;
@@ -215,7 +215,7 @@ public final class OffSiteCopy {
     if (last != 0) {
       log.warn(
           (directory() + " is not known to have indexes " + first + " to " + last)
-              + (", which " + fate));
+              + (", which " + clause));
     }
   }
 
