@@ -1,10 +1,13 @@
 package raftkv.cli.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
@@ -13,15 +16,13 @@ import raftkv.cli.common.RootCommand;
 
 /** What {@code --copy-to} names. Each cluster has a directory of its own there. */
 public record CopyTarget(BucketUrl url, ObjectStore store) {
-  BucketUrl directoryOf(String clusterId) {
-    return url.child(clusterId);
+  /** Tells this copy from another archiver's in the cluster's status, without showing the URL. */
+  long id() {
+    return UUID.nameUUIDFromBytes(url.toString().getBytes(UTF_8)).getMostSignificantBits();
   }
 
-  /** Whether a restore from this bucket has created the cluster. */
-  boolean hasRestored(String clusterId) throws IOException {
-    List<String> names = new ArrayList<>();
-    store.list(url.child(FileName.RESTORES), "", "", item -> names.add(item.name()));
-    return names.stream().anyMatch(name -> FileName.isRestoreOf(name, clusterId));
+  BucketUrl directoryOf(String clusterId) {
+    return url.child(clusterId);
   }
 
   /**
