@@ -40,7 +40,10 @@ final class WatchFromNow implements ObservedRequests.Observer {
     return outcome -> {
       Refusal refusal = outcome.refusal();
       if (refusal == null) {
-        latest = Math.min(latest, Math.max(minIndex, outcome.get().position().index()));
+        long position = Math.max(minIndex, outcome.get().position().index());
+        latest = Math.min(latest, position);
+        // Only a stored answer has a position that was committed before the watch was sent.
+        earliest = Math.min(earliest, position);
         if (AnswerCodec.decode(outcome.get().answer()) instanceof KvAnswer.Result result) {
           earliest = Math.min(earliest, Math.max(minIndex, result.index()));
         }
