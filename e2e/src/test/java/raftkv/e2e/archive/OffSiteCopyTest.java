@@ -195,6 +195,22 @@ class OffSiteCopyTest {
   }
 
   @Test
+  void logAfterAHoleEndsThePromiseBecauseARestoreRefusesIt() {
+    site.mergeFiles = 300;
+    site.restart();
+    site.run(40_000, 1);
+    site.idle(MINUTE);
+    site.bucket.allowsWrites = false;
+
+    site.bucket.expire(keyOf(objects().get(2)));
+    site.idle(MINUTE);
+
+    assertThat(site.status.promisedIndex()).isZero();
+    site.bucket.allowsWrites = true;
+    requireCurrentCopy();
+  }
+
+  @Test
   void aDamagedEndIsUploadedAgainAfterARestart() {
     site.run(5_000, 1);
     site.idle(MINUTE);

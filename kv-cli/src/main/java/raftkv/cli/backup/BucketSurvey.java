@@ -107,11 +107,13 @@ final class BucketSurvey {
       return true;
     }
 
+    /** 0 if a restore would refuse, because its base is cold or the log continues after a hole. */
     long endIndex() {
       long base = holdings.newestBaseIndex();
-      return coldBases.keySet().stream().anyMatch(cold -> cold.lastIndex() > base)
-          ? 0
-          : holdings.endIndex();
+      long end = holdings.endIndex();
+      boolean isCold = coldBases.keySet().stream().anyMatch(cold -> cold.lastIndex() > base);
+      boolean hasHole = holdings.startOfLogAfter(Long.MAX_VALUE - 1) > end;
+      return isCold || hasHole ? 0 : end;
     }
   }
 
