@@ -33,8 +33,8 @@ final class LeaderContactChecker {
 
   private final int[] times;
 
-  /** By node: when it last sent an append. */
-  private final long[] sentNanos;
+  /** By leader and peer: whether a reply was delivered after the leader's last append. */
+  private final boolean[][] isUnread;
 
   LeaderContactChecker(Violations violations, NodeLogs logs) {
     this.violations = violations;
@@ -45,7 +45,7 @@ final class LeaderContactChecker {
     this.lateness = new long[nodes];
     this.sinceNanos = new long[nodes];
     this.times = new int[nodes];
-    this.sentNanos = new long[nodes];
+    this.isUnread = new boolean[nodes][nodes];
   }
 
   void delivered(Envelope envelope, long nowNanos) {
@@ -53,6 +53,7 @@ final class LeaderContactChecker {
     if (envelope.message() instanceof RaftMessage.AppendEntriesReply reply
         && terms[to] == envelope.term()) {
       contacts[to][envelope.from().value()] = nowNanos;
+      isUnread[to][envelope.from().value()] = true;
       lateness[envelope.from().value()] = reply.latenessNanos();
     }
   }
@@ -81,15 +82,18 @@ final class LeaderContactChecker {
     }
   }
 
-  /** A leader that was paused reads only now what has been delivered since its last append. */
+  /**
+   * A leader that was paused reads only now what has been delivered since its last append. The
+   * order of the calls decides, because a turn that pauses dates its appends after the pause.
+   */
   private void dateUnreadAnswers(int leader, long nowNanos) {
     long[] heard = contacts[leader];
     for (int peer = 0; peer < heard.length; peer++) {
-      if (heard[peer] > sentNanos[leader]) {
+      if (isUnread[leader][peer]) {
         heard[peer] = nowNanos;
+        isUnread[leader][peer] = false;
       }
     }
-    sentNanos[leader] = nowNanos;
   }
 
   /** How much longer a leader may wait because a loop runs late. */
