@@ -76,7 +76,7 @@ final class BannedCalls {
         .should()
         .accessTargetWhere(any("a clock, a random source, or a thread", BannedCalls::isHiddenInput))
         .as(
-            "clocks, random sources and threads are called only in server.runtime, Main, NodeResolver, client, cli, bench")
+            "clocks, random sources and threads are called only in server.runtime, Main, NodeResolver, S3Settings, client, cli, bench")
         .allowEmptyShould(true);
   }
 
@@ -124,10 +124,13 @@ final class BannedCalls {
         resideInAPackage("raftkv.client..").and(not(resideInAPackage("raftkv.client.session..")));
     // It times the system's name lookups, which no simulated code makes.
     DescribedPredicate<JavaClass> resolver = JavaClass.Predicates.equivalentTo(NodeResolver.class);
+    // It gives the retries of real requests their clock. Tests replace the whole store.
+    DescribedPredicate<JavaClass> s3 = JavaClass.Predicates.simpleName("S3Settings");
     return not(
         resideInAnyPackage("raftkv.server.runtime..", "raftkv.cli..", "raftkv.bench..")
             .or(client)
             .or(resolver)
+            .or(s3)
             .or(main));
   }
 
