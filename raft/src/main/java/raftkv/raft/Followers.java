@@ -256,7 +256,12 @@ final class Followers {
   }
 
   boolean mayAnyVoterHaveSpace() {
-    return voters.stream().anyMatch(progress -> progress.abilities().mayAppend());
+    for (Progress progress : voters) {
+      if (progress.abilities().mayAppend()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private long byMajority(long own, Figure figure) {
