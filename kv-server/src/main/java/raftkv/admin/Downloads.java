@@ -307,7 +307,8 @@ final class Downloads implements AutoCloseable {
 
     /**
      * An archive stays in the bucket when single backups replace its archiver. A later time proves
-     * nothing on an idle cluster, so the indexes decide.
+     * nothing on an idle cluster, so the indexes decide. A lower one means that the cluster was
+     * rolled back.
      */
     private void refuseOutdatedArchive(String id) {
       Cluster cluster = new Cluster(id);
@@ -316,7 +317,8 @@ final class Downloads implements AutoCloseable {
         return;
       }
       long end = cluster.highestIndex();
-      if (cluster.indexOfBackup(name) > end) {
+      long index = cluster.indexOfBackup(name);
+      if (index != 0 && index != end) {
         throw new StorageFailure(
             ExitCode.USAGE,
             ("a single backup is newer than the archive: name " + root.child(id).child(name))

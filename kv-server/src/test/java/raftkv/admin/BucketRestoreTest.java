@@ -120,6 +120,16 @@ final class BucketRestoreTest extends ArchiveFixture {
   }
 
   @Test
+  void aLaterBackupOfARolledBackClusterIsNotPassedOver() throws IOException {
+    Path early = FileName.ofBase(bases.get(1)).in(archive);
+    String later = FileName.datedBackup(old.now.plusSeconds(60));
+    bucket.put(URL.child(old.machine.clusterId()).child(later), early);
+
+    assertThat(restoreInto(directory).expect(USAGE).err())
+        .contains("a single backup is newer than the archive", later);
+  }
+
+  @Test
   void theListOfClustersHasTheirNewestWritesEvenIfOneIsCold() throws IOException {
     String production = URL.child(old.machine.clusterId()) + "  indexes 2 to 17, newest write at ";
     Instant newest = old.now;
