@@ -158,7 +158,7 @@ class OffSiteCopyTest {
 
   private void requireCurrentCopy() {
     site.idle(2 * MINUTE);
-    assertThat(site.status.promisedIndex()).isEqualTo(site.cluster.lastIndex());
+    assertThat(site.status.promisedIndex()).as(this::log).isEqualTo(site.cluster.lastIndex());
     assertThat(drill()).startsWith("CLEAN").contains("lastIndex=" + site.cluster.lastIndex());
   }
 
@@ -174,6 +174,22 @@ class OffSiteCopyTest {
 
     requireCurrentCopy();
     assertThat(log()).doesNotContain("WARN");
+  }
+
+  @Test
+  void aColdSegmentThatEndsAtTheNewestBaseIsNotExamined() throws IOException {
+    days(2);
+    assertThat(objects()).contains(FileName.ofBase(site.cluster.lastIndex()));
+    objects().stream()
+        .filter(name -> !name.isBase())
+        .map(this::keyOf)
+        .forEach(site.bucket.cold::add);
+    loseTheDirectory();
+
+    site.startArchiver();
+    site.run(10_000, 1);
+
+    requireCurrentCopy();
   }
 
   @Test

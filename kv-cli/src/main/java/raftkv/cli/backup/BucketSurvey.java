@@ -221,7 +221,8 @@ final class BucketSurvey {
     }
     long base = listed.holdings.newestBaseIndex();
     Map<FileName, Long> chain = new HashMap<>(all);
-    chain.keySet().removeIf(name -> name.lastIndex() < base);
+    // A segment that ends at the base belongs to the chain before, which may be in cold storage.
+    chain.keySet().removeIf(name -> name.lastIndex() < (name.isBase() ? base : base + 1));
     proven.keySet().retainAll(chain.keySet());
     chain.entrySet().removeAll(proven.entrySet());
     Verdict verdict = Verdict.SAME;
@@ -242,10 +243,9 @@ final class BucketSurvey {
     return new Result(listed, verdict, index);
   }
 
-  /** The last object up to an index, and the last after it. A segment is preferred to a base. */
+  /** The last object up to an index, and the last after it. */
   private static List<FileName> newestOf(Set<FileName> objects, long index) {
-    Comparator<FileName> order =
-        Comparator.comparingLong(FileName::lastIndex).thenComparing(name -> !name.isBase());
+    Comparator<FileName> order = Comparator.comparingLong(FileName::lastIndex);
     return Stream.concat(
             objects.stream().filter(name -> name.lastIndex() <= index).max(order).stream(),
             objects.stream().filter(name -> name.lastIndex() > index).max(order).stream())
