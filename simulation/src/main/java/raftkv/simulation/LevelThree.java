@@ -77,9 +77,12 @@ final class LevelThree {
     await(
         "keeps too much garbage",
         node -> node.values().isGarbageWithin(SLACK_FILES * plan.fileBytes()));
-    await(
-        "keeps more values in memory than its cache holds",
-        node -> node.values().cachedBytes() <= plan.cacheBytes());
+    Predicate<SimNode> fitsCache = node -> node.values().cachedBytes() <= plan.cacheBytes();
+    if (plan.firstLevel() < 3) {
+      // Values from before level 3 stay in memory until a checkpoint, and none may be due yet.
+      world.nodes().stream().filter(fitsCache.negate()).forEach(world::askForSnapshot);
+    }
+    await("keeps more values in memory than its cache holds", fitsCache);
   }
 
   private void awaitRepair() {
