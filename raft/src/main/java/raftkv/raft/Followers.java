@@ -236,9 +236,10 @@ final class Followers {
   }
 
   /**
-   * Whether enough voters have free disk space for a majority. A member that does not count, is
-   * silent or waits for a snapshot is no help: writes would use up the reserve of a full one. If no
-   * disk is full, the answer is yes: then disk space is not what is missing.
+   * Whether enough voters have free disk space for a majority. A member that has not replied in this
+   * term, does not count, is silent or waits for a snapshot is no help: writes would use up the
+   * reserve of a full one. If no disk is full, the answer is yes: then disk space is not what is
+   * missing.
    */
   boolean hasSpaceOnMajority() {
     int able = node.abilities().mayAppend() ? 1 : 0;
@@ -247,7 +248,8 @@ final class Followers {
       boolean hasRoom = progress.abilities().mayAppend();
       full += hasRoom ? 0 : 1;
       boolean helps =
-          (progress.identity() == null || counts(progress))
+          progress.identity() != null
+              && counts(progress)
               && isHeard(progress)
               && progress.state() != Progress.State.SNAPSHOT;
       able += hasRoom && helps ? 1 : 0;
