@@ -77,6 +77,19 @@ class RollCallTest {
   }
 
   @Test
+  void aNewLeaderDoesNotAssumeSpaceOnAVoterThatHasNotReplied() {
+    PaperNode fresh = new PaperNode(3, 1);
+    fresh.lead();
+    Followers followers = ((Leader) fresh.core().role()).followers();
+
+    Check.present(followers.of(id(3)), "a voter").heard(PaperNode.identity(3), FULL, 1, 0);
+    assertThat(followers.hasSpaceOnMajority()).isFalse();
+
+    Check.present(followers.of(id(2)), "a voter").heard(PaperNode.identity(2), Abilities.ALL, 1, 0);
+    assertThat(followers.hasSpaceOnMajority()).isTrue();
+  }
+
+  @Test
   void theVoterWithTheFullDiskCanBeRemoved() {
     hear(3, 2, FULL);
     MemberChange remove = new MemberChange.Remove(id(3));
