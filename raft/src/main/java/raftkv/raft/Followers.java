@@ -236,10 +236,10 @@ final class Followers {
   }
 
   /**
-   * Whether enough voters have free disk space for a majority. A member that has not replied in this
-   * term, does not count, is silent or waits for a snapshot is no help: writes would use up the
-   * reserve of a full one. If no disk is full, the answer is yes: then disk space is not what is
-   * missing.
+   * Whether enough voters have free disk space for a majority. A member that has not replied in
+   * this term, does not count, is silent or waits for a snapshot is no help: writes would use up
+   * the reserve of a full one. If no disk is full, the answer is yes: then disk space is not what
+   * is missing.
    */
   boolean hasSpaceOnMajority() {
     int able = node.abilities().mayAppend() ? 1 : 0;
