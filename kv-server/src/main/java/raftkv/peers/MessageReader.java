@@ -19,6 +19,7 @@ import raftkv.proto.raft.v1.DroppedDeletes;
 import raftkv.proto.raft.v1.LeaseAnswer;
 import raftkv.proto.raft.v1.LeaseAsked;
 import raftkv.proto.raft.v1.Rejection;
+import raftkv.proto.raft.v1.ReadIndex;
 import raftkv.proto.raft.v1.RequestVote;
 import raftkv.proto.raft.v1.SnapshotWanted;
 import raftkv.proto.raft.v1.Standing;
@@ -123,8 +124,7 @@ final class MessageReader {
       case TIMEOUT_NOW ->
           new RaftMessage.TimeoutNow(
               notNegative(core.getTimeoutNow().getLastIndex(), "last_index"));
-      case READ_INDEX ->
-          new RaftMessage.ReadIndex(positive(core.getReadIndex().getQuestion(), "question"));
+      case READ_INDEX -> readIndex(core.getReadIndex());
       case READ_INDEX_REPLY ->
           new RaftMessage.ReadIndexReply(
               positive(core.getReadIndexReply().getQuestion(), "question"),
@@ -209,6 +209,12 @@ final class MessageReader {
     long term = notNegative(position.getTerm(), field);
     BadPeerMessage.unless((index == 0) == (term == 0), field + " has only an index or only a term");
     return new LogPosition(index, term);
+  }
+
+  private static RaftMessage readIndex(ReadIndex read) {
+    return new RaftMessage.ReadIndex(
+        positive(read.getQuestion(), "question"),
+        read.hasStanding() ? identity(read.getStanding()) : null);
   }
 
   private static VoterIdentity identity(Standing standing) {

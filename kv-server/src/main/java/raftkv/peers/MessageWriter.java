@@ -126,7 +126,7 @@ final class MessageWriter {
       return core.setTimeoutNow(TimeoutNow.newBuilder().setLastIndex(now.lastIndex())).build();
     }
     if (message instanceof RaftMessage.ReadIndex read) {
-      return core.setReadIndex(ReadIndex.newBuilder().setQuestion(read.question())).build();
+      return core.setReadIndex(readIndex(read)).build();
     }
     if (message instanceof RaftMessage.ReadIndexReply reply) {
       return core.setReadIndexReply(readIndexReply(reply)).build();
@@ -203,6 +203,15 @@ final class MessageWriter {
         .setGranted(reply.granted())
         .setStanding(identity(reply.identity()))
         .build();
+  }
+
+  private static ReadIndex readIndex(RaftMessage.ReadIndex read) {
+    ReadIndex.Builder builder = ReadIndex.newBuilder().setQuestion(read.question());
+    VoterIdentity identity = read.identity();
+    if (identity != null) {
+      builder.setStanding(identity(identity));
+    }
+    return builder.build();
   }
 
   private static ReadIndexReply readIndexReply(RaftMessage.ReadIndexReply reply) {

@@ -62,7 +62,8 @@ class MessageCodecTest {
             IDENTITY,
             new Abilities(true, false, true)),
         new RaftMessage.TimeoutNow(7),
-        new RaftMessage.ReadIndex(3),
+        new RaftMessage.ReadIndex(3, null),
+        new RaftMessage.ReadIndex(3, IDENTITY),
         new RaftMessage.ReadIndexReply(3, 0));
   }
 

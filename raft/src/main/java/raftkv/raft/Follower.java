@@ -389,7 +389,7 @@ final class Follower extends Role {
     if (questions.wantsQuestion() || askOwed) {
       askOwed = false;
       askedNanos = node.now();
-      ready.send(leader, new RaftMessage.ReadIndex(questions.ask()));
+      ready.send(leader, new RaftMessage.ReadIndex(questions.ask(), identity));
     }
   }
 }

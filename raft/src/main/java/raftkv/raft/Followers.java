@@ -108,6 +108,14 @@ final class Followers {
     return !progress.isDistrusted() && votingRules().counts(progress.peer, progress.identity());
   }
 
+  /** Whether this node and the follower with that identity are a majority (ADR 131). */
+  boolean isPartner(Progress progress, @Nullable VoterIdentity identity) {
+    return Quorum.majorityOf(values.length) == 2
+        && node.stable().selfCounts()
+        && !progress.isDistrusted()
+        && votingRules().counts(progress.peer, identity);
+  }
+
   /** Whether the follower has echoed a round of this term, and is not silent. */
   boolean responds(Progress progress) {
     return progress.echoedRound() > 0 && isHeard(progress);

@@ -397,9 +397,19 @@ final class Leader extends Role {
     return new ReadResult.Queued();
   }
 
+  /**
+   * A partner's question needs no round. It shows that the partner was in this term after its reads
+   * began, and so was this node, which makes a majority (safety rule 2.7).
+   */
   @Override
   void onReadIndex(NodeId from, RaftMessage.ReadIndex message) {
-    reads.add(new ReadQueue.Read(from, message.question()));
+    Progress progress = followers.of(from);
+    if (progress != null && followers.isPartner(progress, message.identity())) {
+      answers.add(
+          new ReadAnswer(from, new RaftMessage.ReadIndexReply(message.question(), readIndex())));
+    } else {
+      reads.add(new ReadQueue.Read(from, message.question()));
+    }
   }
 
   @Override

@@ -189,8 +189,12 @@ public sealed interface RaftMessage {
     }
   }
 
-  /** Asks the leader for a read index. The numbers of a follower's questions rise. */
-  record ReadIndex(long question) implements RaftMessage {
+  /**
+   * Asks the leader for a read index. The numbers of a follower's questions rise.
+   *
+   * @param identity lets the question count like an echo (safety rule 2.7); null from older releases
+   */
+  record ReadIndex(long question, @Nullable VoterIdentity identity) implements RaftMessage {
     @Override
     public void deliver(Handler handler, NodeId from, long term) {
       handler.onReadIndex(from, term, this);

@@ -110,7 +110,7 @@ class Section8ReadsTest {
   void givesReadsBackWhenItStepsDown() {
     PaperNode node = calmLeader();
     node.read(1);
-    node.hear(2, 2, new RaftMessage.ReadIndex(77));
+    node.hear(2, 2, new RaftMessage.ReadIndex(77, null));
     node.said();
 
     List<ReadOutcome> given = outcomes(node, () -> node.hearAppend(3, 9, at(1, 1), 1));
@@ -141,7 +141,7 @@ class Section8ReadsTest {
     PaperNode node = new PaperNode(3, 1);
 
     assertThat(node.core().confirmRead(1)).isEqualTo(new ReadResult.NoLeader());
-    node.hear(2, 1, new RaftMessage.ReadIndex(5));
+    node.hear(2, 1, new RaftMessage.ReadIndex(5, null));
     assertThat(node.last(2, RaftMessage.ReadIndexReply.class).readIndex()).isZero();
   }
 }

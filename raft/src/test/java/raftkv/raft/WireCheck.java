@@ -77,6 +77,7 @@ final class WireCheck implements RaftMessage.Handler {
   @Override
   public void onReadIndex(NodeId from, long term, RaftMessage.ReadIndex message) {
     Check.that(message.question() > 0, "questions are numbered from 1");
+    checkIdentity(Check.present(message.identity(), "a question names its sender"));
   }
 
   @Override

@@ -67,6 +67,8 @@ final class DurabilityChecker {
       checkLeader(envelope, append, durable);
     } else if (message instanceof RaftMessage.PreVoteReply reply) {
       checkIdentity(envelope, reply.identity(), durable.hardState());
+    } else if (message instanceof RaftMessage.ReadIndex question && question.identity() != null) {
+      checkIdentity(envelope, question.identity(), durable.hardState());
     }
   }
 
