@@ -3,7 +3,7 @@ package raftkv.node;
 import raftkv.node.turn.NodeContext;
 
 /**
- * Decides when a leader tells its followers of a commit that no append carries to them (ADR 111).
+ * Decides when a leader sends a commit index or an offer that no append carries (ADRs 111, 131).
  * Watches and forwarded writes wait for it there, so it does that at once. The exception is a
  * stream of the leader's own writes: the next append follows in a moment, and a message for each
  * commit would only cost throughput. Owned by the loop.
@@ -22,6 +22,7 @@ final class CommitAnnouncer {
 
   private final NodeContext context;
   private long seenCommitIndex;
+  private long seenDurableIndex;
   private long streamEndsNanos = Long.MIN_VALUE;
   private long forwardsEndNanos = Long.MIN_VALUE;
   private long dueNanos = NONE;
@@ -39,12 +40,16 @@ final class CommitAnnouncer {
   /** Called once a turn, before its Ready is taken. */
   void check() {
     long now = context.now();
-    if (context.raft.commitIndex() > seenCommitIndex) {
-      seenCommitIndex = context.raft.commitIndex();
+    boolean hasCommitted = context.raft.commitIndex() > seenCommitIndex;
+    if (hasCommitted || context.raft.durableIndex() > seenDurableIndex) {
       boolean mayWait = now < streamEndsNanos && now >= forwardsEndNanos;
       dueNanos = Math.min(dueNanos, mayWait ? now + DELAY_NANOS : now);
+    }
+    if (hasCommitted) {
       streamEndsNanos = now + STREAM_NANOS;
     }
+    seenCommitIndex = context.raft.commitIndex();
+    seenDurableIndex = context.raft.durableIndex();
     if (!context.raft.hasUnannouncedCommit()) {
       dueNanos = NONE;
     } else if (dueNanos == NONE || now >= dueNanos) {

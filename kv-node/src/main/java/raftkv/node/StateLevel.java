@@ -8,6 +8,7 @@ import org.apache.logging.log4j.Logger;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TextFormat;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Transport;
 import raftkv.raft.EntryKind;
@@ -136,6 +137,9 @@ final class StateLevel {
           "the state has level {}: versions that do not support this format level are refused {}",
           reached,
           place());
+    }
+    if (FormatLevel.of(reached).allowsOffers()) {
+      context.raft.allowOffers();
     }
     int now = highestInLog();
     if (now != required) {

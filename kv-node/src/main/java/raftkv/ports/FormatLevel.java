@@ -18,10 +18,13 @@ public enum FormatLevel {
   LARGE_TXNS,
 
   /** Level 5 replicates margins and budgets that were fixed, or each node's own. */
-  MARGINS;
+  MARGINS,
+
+  /** Level 6 lets a follower commit before its leader. It changes no command and no file. */
+  OFFERS;
 
   /** The newest level that this release knows. */
-  public static final FormatLevel NEWEST = MARGINS;
+  public static final FormatLevel NEWEST = OFFERS;
 
   private static final FormatLevel[] BY_NUMBER = values();
 
@@ -116,6 +119,11 @@ public enum FormatLevel {
   /** Whether sessions have their own share of the heap, and so do not fill the store (ADR 119). */
   public boolean budgetsSessions() {
     return includes(MARGINS);
+  }
+
+  /** Whether every member acknowledges what it has committed by itself, in any run (ADR 131). */
+  public boolean allowsOffers() {
+    return includes(OFFERS);
   }
 
   /**

@@ -142,7 +142,8 @@ final class LaggingMemberTest extends MemberCluster {
             append.round(),
             append.quorumContactAgeNanos(),
             false,
-            append.latenessNanos());
+            append.latenessNanos(),
+            append.offer());
     return new Envelope(envelope.from(), envelope.to(), envelope.term(), shorter);
   }
 }

@@ -93,18 +93,18 @@ class RoundTripTest {
 
   @ParameterizedTest
   @CsvSource({
-    "NATIVE_WRITE,                   1, 2,   1",
-    "ETCD_WRITE,                     1, 2,   1",
-    "ETCD_WRITE_THAT_READS,          1, 2,   1",
+    "NATIVE_WRITE,                   1, 1,   1",
+    "ETCD_WRITE,                     1, 1,   1",
+    "ETCD_WRITE_THAT_READS,          1, 1,   1",
     "LINEARIZABLE_READ,              1, 1,   0",
     "STALE_READ,                     0, 0,   0",
     "WATCH_FROM_NOW,                 1, 1,   0",
     "WATCH_FROM_AN_INDEX,            0, 0,   0",
-    "EVENT_OF_A_WRITE_ON_THE_LEADER, 1, 1.5, 1",
+    "EVENT_OF_A_WRITE_ON_THE_LEADER, 1, 0.5, 1",
     "RENEWAL,                        1, 2,   0",
     "LEASE_WITH_ITS_KEYS,            1, 2,   0",
-    "FREE_LOCK,                      1, 2,   1",
-    "LOCK_RELEASED_ON_THE_LEADER,    2, 2.5, 1"
+    "FREE_LOCK,                      1, 1,   1",
+    "LOCK_RELEASED_ON_THE_LEADER,    2, 1.5, 1"
   })
   void aRequestTakesNoMoreThanItNeeds(Kind kind, double onLeader, double onFollower, long fsyncs) {
     start(FormatLevel.NEWEST);

@@ -18,8 +18,8 @@ import raftkv.proto.raft.v1.DigestWanted;
 import raftkv.proto.raft.v1.DroppedDeletes;
 import raftkv.proto.raft.v1.LeaseAnswer;
 import raftkv.proto.raft.v1.LeaseAsked;
-import raftkv.proto.raft.v1.Rejection;
 import raftkv.proto.raft.v1.ReadIndex;
+import raftkv.proto.raft.v1.Rejection;
 import raftkv.proto.raft.v1.RequestVote;
 import raftkv.proto.raft.v1.SnapshotWanted;
 import raftkv.proto.raft.v1.Standing;
@@ -128,7 +128,8 @@ final class MessageReader {
       case READ_INDEX_REPLY ->
           new RaftMessage.ReadIndexReply(
               positive(core.getReadIndexReply().getQuestion(), "question"),
-              notNegative(core.getReadIndexReply().getReadIndex(), "read_index"));
+              notNegative(core.getReadIndexReply().getReadIndex(), "read_index"),
+              core.getReadIndexReply().getProvisional());
       case MESSAGE_NOT_SET -> throw new BadPeerMessage("a message of an unknown kind");
     };
   }
@@ -151,7 +152,8 @@ final class MessageReader {
         positive(append.getRound(), "round"),
         append.getQuorumContactAgeNanos(),
         append.getAnswerMayWait(),
-        notNegative(append.getLatenessNanos(), "lateness_nanos"));
+        notNegative(append.getLatenessNanos(), "lateness_nanos"),
+        notNegative(append.getOffer(), "offer"));
   }
 
   private static List<LogEntry> entries(long term, LogPosition prev, AppendEntries append) {

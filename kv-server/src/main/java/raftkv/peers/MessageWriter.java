@@ -139,6 +139,7 @@ final class MessageWriter {
         AppendEntries.newBuilder()
             .setPrev(position(append.prev()))
             .setLeaderCommit(append.leaderCommit())
+            .setOffer(append.offer())
             .setRound(append.round())
             .setQuorumContactAgeNanos(append.quorumContactAgeNanos())
             .setAnswerMayWait(append.answerMayWait())
@@ -218,6 +219,7 @@ final class MessageWriter {
     return ReadIndexReply.newBuilder()
         .setQuestion(reply.question())
         .setReadIndex(reply.readIndex())
+        .setProvisional(reply.provisional())
         .build();
   }
 

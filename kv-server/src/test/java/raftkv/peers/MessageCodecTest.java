@@ -52,7 +52,8 @@ class MessageCodecTest {
         new RaftMessage.RequestVoteReply(true, new VoterIdentity(new Incarnation(3, 4), true, 2)),
         new RaftMessage.AppendEntries(LAST, List.of(), 5, 9, -1, false),
         new RaftMessage.AppendEntries(LAST, List.of(entry(8, 3), entry(9, 5)), 7, 10, 1_000, true),
-        new RaftMessage.AppendEntries(LAST, List.of(), 7, 10, 1_000, false, 83_000_000),
+        new RaftMessage.AppendEntries(LAST, List.of(), 7, 10, 1_000, false, 83_000_000, 0),
+        new RaftMessage.AppendEntries(LAST, List.of(), 5, 10, 1_000, true, 0, 7),
         new RaftMessage.AppendEntriesReply(7, 10, null, IDENTITY, Abilities.ALL),
         new RaftMessage.AppendEntriesReply(7, 10, null, IDENTITY, Abilities.ALL, 83_000_000),
         new RaftMessage.AppendEntriesReply(
@@ -64,6 +65,7 @@ class MessageCodecTest {
         new RaftMessage.TimeoutNow(7),
         new RaftMessage.ReadIndex(3, null),
         new RaftMessage.ReadIndex(3, IDENTITY),
+        new RaftMessage.ReadIndexReply(3, 9, true),
         new RaftMessage.ReadIndexReply(3, 0));
   }
 

@@ -28,7 +28,7 @@ final class AdmissionRules {
       return;
     }
     if (progress.state() == Progress.State.REPLICATE) {
-      progress.catchUp.onReply(progress.matchIndex(), leader.readIndex(), node.now());
+      progress.catchUp.onReply(progress.matchIndex(), leader.knownIndex(), node.now());
     }
     if (progress.isDistrusted()) {
       maybeRetire(progress);

@@ -29,6 +29,9 @@ final class Follower extends Role {
   /** Up to this index the log is known to equal the leader's (safety rule 1.3). */
   private long matched;
 
+  /** Entries up to this index are durable on the leader, which is a majority with this node. */
+  private long offer;
+
   private long round;
   private RaftMessage.@Nullable Rejection rejection;
   private boolean replyOwed;
@@ -55,7 +58,9 @@ final class Follower extends Role {
     this.leader = leader;
     this.timer = timer;
     this.heardNanos = node.now();
-    this.matched = node.log().commitIndex();
+    // An entry of this term came from this term's leader, and may have been committed here.
+    LogPosition last = node.log().last();
+    this.matched = last.term() == node.term() ? last.index() : node.commitIndex();
     this.freshness = new Freshness(node.log(), node.term());
   }
 
@@ -85,6 +90,10 @@ final class Follower extends Role {
     return freshness.asOfNanos();
   }
 
+  long freshnessAgeNanos() {
+    return freshness.ageNanos();
+  }
+
   @Override
   long awaitedLatenessNanos() {
     return leaderLatenessNanos;
@@ -110,14 +119,34 @@ final class Follower extends Role {
       rejection =
           new RaftMessage.Rejection(append.prev().index(), log.conflictAt(append.prev().index()));
     }
+    offer = Math.max(offer, append.offer());
+    commitOffered();
     boolean ackFollows = matched > node.stable().durableIndex();
     boolean isAnnouncement = append.entries().isEmpty();
     replyOwed |= !append.answerMayWait() || rejection != null || !(ackFollows || isAnnouncement);
-    freshness.onHeartbeat(append.leaderCommit(), heardNanos - append.quorumContactAgeNanos());
+    freshness.onHeartbeat(append.leaderCommit(), heardNanos, append.quorumContactAgeNanos());
     if (questions.hasUnanswered()
         && node.now() - askedNanos > 2 * node.config().elections().heartbeatNanos()) {
       askOwed = true;
     }
+  }
+
+  /**
+   * Commits what is durable both here and on the leader, as the leader will when it sees the ack
+   * (safety rule 1.8). Entries of earlier terms are never committed by counting (Raft §5.4.2).
+   */
+  private void commitOffered() {
+    long index = Math.min(offer, ack());
+    if (index > node.commitIndex()
+        && node.log().termAt(index) == node.term()
+        && node.stable().selfCounts()) {
+      node.stable().commitTo(index);
+    }
+  }
+
+  /** How far the log is both equal to the leader's and durable (safety rule 1.3). */
+  private long ack() {
+    return Math.min(matched, node.stable().durableIndex());
   }
 
   /** A long message of the leader is on its way in. Neither node takes the other for silent. */
@@ -313,6 +342,10 @@ final class Follower extends Role {
     if (!from.equals(leader)) {
       return;
     }
+    if (reply.provisional()) {
+      questions.answeredProvisionally(reply.question(), reply.readIndex());
+      return;
+    }
     for (long readId : questions.takeAnswered(reply.question())) {
       node.ready()
           .readSettled(
@@ -324,6 +357,7 @@ final class Follower extends Role {
 
   @Override
   void onPersisted() {
+    commitOffered();
     // An ack needs nothing here: it is computed when it is sent.
     if (isVoting && node.stable().isHardStateDurable()) {
       isVoting = false;
@@ -373,7 +407,10 @@ final class Follower extends Role {
     if (leader == null) {
       return;
     }
-    long ack = Math.min(matched, node.stable().durableIndex());
+    for (long readId : questions.takeCommitted(node.commitIndex())) {
+      ready.readSettled(new ReadOutcome.Confirmed(readId, node.commitIndex()));
+    }
+    long ack = ack();
     VoterIdentity identity = node.stable().identity();
     boolean news = replyOwed || ack > ackedIndex || !identity.equals(saidIdentity);
     if (round > 0 && news) {

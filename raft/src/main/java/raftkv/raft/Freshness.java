@@ -1,5 +1,7 @@
 package raftkv.raft;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * The time up to which a node's applied state contains everything that was committed (safety rule
  * 2.4). On a follower, a heartbeat whose leaderCommit is applied proves this for the moment at
@@ -15,11 +17,12 @@ package raftkv.raft;
 final class Freshness {
   private static final long UNKNOWN = -1;
 
+  private record Heartbeat(long leaderCommit, long vouchedNanos, long ageNanos) {}
+
   private final RaftLog log;
   private final long term;
-  private long asOfNanos = UNKNOWN;
-  private long waitingCommit;
-  private long waitingNanos = UNKNOWN;
+  private Heartbeat newest = new Heartbeat(0, UNKNOWN, 0);
+  private @Nullable Heartbeat waiting;
 
   /** Begins without knowledge, with the leader of that term. */
   Freshness(RaftLog log, long term) {
@@ -28,29 +31,36 @@ final class Freshness {
   }
 
   long asOfNanos() {
-    return asOfNanos;
+    return newest.vouchedNanos();
   }
 
-  void onHeartbeat(long leaderCommit, long vouchedNanos) {
+  /** How long after {@link #asOfNanos} the heartbeat that proves it was read. */
+  long ageNanos() {
+    return newest.ageNanos();
+  }
+
+  /** Records a commit index that was complete that long before it was read. */
+  void onHeartbeat(long leaderCommit, long readNanos, long ageNanos) {
+    Heartbeat heartbeat = new Heartbeat(leaderCommit, readNanos - ageNanos, ageNanos);
     if (leaderCommit <= log.appliedIndex()) {
-      take(leaderCommit, vouchedNanos);
-    } else if (waitingNanos == UNKNOWN) {
-      waitingCommit = leaderCommit;
-      waitingNanos = vouchedNanos;
+      take(heartbeat);
+    } else if (waiting == null) {
+      waiting = heartbeat;
     }
   }
 
   void onApplied() {
-    if (waitingNanos != UNKNOWN && waitingCommit <= log.appliedIndex()) {
-      take(waitingCommit, waitingNanos);
-      waitingNanos = UNKNOWN;
+    if (waiting != null && waiting.leaderCommit() <= log.appliedIndex()) {
+      take(waiting);
+      waiting = null;
     }
   }
 
-  private void take(long leaderCommit, long vouchedNanos) {
-    boolean inLog = leaderCommit >= log.base().index() && leaderCommit <= log.lastIndex();
-    if (inLog && log.termAt(leaderCommit) == term) {
-      asOfNanos = Math.max(asOfNanos, vouchedNanos);
+  private void take(Heartbeat heartbeat) {
+    long commit = heartbeat.leaderCommit();
+    boolean inLog = commit >= log.base().index() && commit <= log.lastIndex();
+    if (inLog && log.termAt(commit) == term && heartbeat.vouchedNanos() > asOfNanos()) {
+      newest = heartbeat;
     }
   }
 }

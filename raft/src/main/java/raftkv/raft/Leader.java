@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * leadership over when asked to (thesis §3.10).
  *
  * <p>Its own disk counts as one more replica, with what is durable on it. So the leader's write and
- * the replication overlap (thesis §10.2.1).
+ * the replication overlap (thesis §10.2.1). With three voters, a follower may commit an entry
+ * before this node does: see {@link Offers}.
  *
  * <p>A follower is silent from the arrival of its last answer, however long that took, so distance
  * and queues are not silence (ADR 112). Only freshness is dated by when a round was sent.
@@ -71,6 +72,7 @@ final class Leader extends Role {
   private final long firstIndex;
   private final Followers followers;
   private final ReadQueue reads = new ReadQueue();
+  private final Offers offers = new Offers();
   private final AdmissionRules admissionRules;
   private final List<ReadAnswer> answers = new ArrayList<>();
 
@@ -150,12 +152,21 @@ final class Leader extends Role {
     return isNew() && progress.contactNanos() < followedSinceNanos;
   }
 
+  /** Whether the answers of a majority are overdue. */
+  private boolean isOverdue() {
+    return node.now() - quorumHeardNanos() > toleratedDelayNanos();
+  }
+
   /** See {@link RaftNode#isOverdue}. */
-  boolean isOverdue() {
-    long expected =
-        node.config().elections().heartbeatNanos()
-            + node.lateness().extraNanos(awaitedLatenessNanos());
-    return node.now() - quorumHeardNanos() > expected + OVERDUE_NANOS;
+  boolean areRoundsOverdue() {
+    long delayByOffers = quorumContactNanos() - confirmedNanos();
+    return isOverdue() || delayByOffers > toleratedDelayNanos();
+  }
+
+  private long toleratedDelayNanos() {
+    return node.config().elections().heartbeatNanos()
+        + node.lateness().extraNanos(awaitedLatenessNanos())
+        + OVERDUE_NANOS;
   }
 
   /**
@@ -171,6 +182,7 @@ final class Leader extends Role {
     long index = followers.matchedByMajority();
     if (index > before && node.log().termAt(index) == node.term()) {
       node.stable().commitTo(index);
+      offers.close(index);
       heartbeatDue |= node.stable().votingRules().changesBetween(before, index);
     }
   }
@@ -197,6 +209,11 @@ final class Leader extends Role {
     return Math.max(sinceNanos, followers.contactByMajority());
   }
 
+  /** When the newest confirmed round was sent. The commit index is complete as of then. */
+  private long confirmedNanos() {
+    return Math.min(quorumContactNanos(), offers.coveredNanos());
+  }
+
   /**
    * The time up to which the applied state contains everything that was committed, or -1. A leader
    * does not know what its predecessors committed until the first entry of its own term is
@@ -206,7 +223,7 @@ final class Leader extends Role {
   long freshAsOfNanos() {
     RaftLog log = node.log();
     boolean hasCaughtUp = log.appliedIndex() >= Math.max(firstIndex, log.commitIndex());
-    return hasCaughtUp ? quorumContactNanos() : freshness.asOfNanos();
+    return hasCaughtUp ? confirmedNanos() : freshness.asOfNanos();
   }
 
   /** The state machine was replaced by an older state, so its freshness is unknown again. */
@@ -295,6 +312,9 @@ final class Leader extends Role {
     }
     // Needed even if matchIndex did not rise: the peer may have begun to count (safety rule 5.4).
     maybeCommit();
+    if (followers.isPartner(progress, reply.identity())) {
+      offers.echoed(from, reply.round(), reads.sentNanos(reply.round()));
+    }
     confirmReads();
     admissionRules.onReply(progress);
   }
@@ -313,15 +333,20 @@ final class Leader extends Role {
     return log.termAt(index) == conflict.term() ? index + 1 : Math.min(conflict.index(), index + 1);
   }
 
+  /**
+   * Answers the reads of confirmed rounds. An offer that is still open was not used before such a
+   * round, and may never commit, so no read waits for it (safety rule 2.8).
+   */
   private void confirmReads() {
-    for (ReadQueue.Round round : reads.takeConfirmed(followers.echoedByMajority())) {
+    long confirmed = Math.min(followers.echoedByMajority(), offers.coveredRound());
+    for (ReadQueue.Round round : reads.takeConfirmed(confirmed)) {
+      long index = Math.min(round.readIndex(), knownIndex());
       for (ReadQueue.Read read : round.reads()) {
         if (read.asker().equals(node.self())) {
-          node.ready().readSettled(new ReadOutcome.Confirmed(read.id(), round.readIndex()));
+          node.ready().readSettled(new ReadOutcome.Confirmed(read.id(), index));
         } else {
           answers.add(
-              new ReadAnswer(
-                  read.asker(), new RaftMessage.ReadIndexReply(read.id(), round.readIndex())));
+              new ReadAnswer(read.asker(), new RaftMessage.ReadIndexReply(read.id(), index)));
         }
       }
     }
@@ -399,16 +424,23 @@ final class Leader extends Role {
 
   /**
    * A partner's question needs no round. It shows that the partner was in this term after its reads
-   * began, and so was this node, which makes a majority (safety rule 2.7).
+   * began, and so was this node, which makes a majority (safety rule 2.7). But an index that is
+   * only offered may never commit, so then a later round gives a second answer (safety rule 2.9).
    */
   @Override
   void onReadIndex(NodeId from, RaftMessage.ReadIndex message) {
     Progress progress = followers.of(from);
+    ReadQueue.Read read = new ReadQueue.Read(from, message.question());
     if (progress != null && followers.isPartner(progress, message.identity())) {
+      long index = readIndex();
+      boolean isProvisional = index > knownIndex();
       answers.add(
-          new ReadAnswer(from, new RaftMessage.ReadIndexReply(message.question(), readIndex())));
-    } else {
-      reads.add(new ReadQueue.Read(from, message.question()));
+          new ReadAnswer(from, new RaftMessage.ReadIndexReply(read.id(), index, isProvisional)));
+      if (isProvisional) {
+        reads.defer(read);
+      }
+    } else if (reads.hasRoom()) {
+      reads.add(read);
     }
   }
 
@@ -469,7 +501,7 @@ final class Leader extends Role {
   @Override
   void onApplied() {
     freshness.onApplied();
-    freshness.onHeartbeat(node.log().commitIndex(), quorumContactNanos());
+    freshness.onHeartbeat(node.log().commitIndex(), confirmedNanos(), 0);
   }
 
   @Override
@@ -507,11 +539,29 @@ final class Leader extends Role {
   /** See {@link RaftNode#hasUnannouncedCommit}. */
   boolean hasUnannouncedCommit() {
     for (Progress progress : followers.all()) {
-      if (progress.lacksCommit(node.commitIndex())) {
+      if (lacksNews(progress)) {
         return true;
       }
     }
     return false;
+  }
+
+  private boolean lacksNews(Progress progress) {
+    return progress.lacksNews(node.commitIndex(), offerTo(progress, progress.nextIndex() - 1));
+  }
+
+  /**
+   * The offer for a follower that was sent the log up to that index, or 0 (safety rule 1.8). A
+   * silent follower gets none, because rounds would wait for it.
+   */
+  private long offerTo(Progress progress, long sentIndex) {
+    long index = Math.min(node.stable().durableIndex(), sentIndex);
+    boolean mayOffer =
+        node.mayOffer()
+            && index > node.commitIndex()
+            && followers.responds(progress)
+            && followers.isPartner(progress, progress.identity());
+    return mayOffer ? index : 0;
   }
 
   @Override
@@ -582,6 +632,9 @@ final class Leader extends Role {
     long age = node.now() - quorumContactNanos();
     Round round = new Round(number, age, heartbeatDue || reads.wantsRound());
     heartbeatDue = false;
+    if (round.answerWanted()) {
+      reads.addDeferred();
+    }
     boolean sent = false;
     for (Progress progress : followers.all()) {
       transferSnapshot(progress);
@@ -601,7 +654,7 @@ final class Leader extends Role {
 
   /**
    * Sends one append for what is new, several if the backlog is long, or an empty one to get an
-   * answer or to announce the commit index. Returns whether anything was sent.
+   * answer or to announce the commit index or an offer. Returns whether anything was sent.
    *
    * <p>Only voters get uncommitted entries. A node that cannot campaign could otherwise have the
    * longest log, and deny its vote to all that can (safety rule 13.4).
@@ -621,7 +674,7 @@ final class Leader extends Role {
       sendAppend(ready, progress, round, batch);
       sent = true;
     }
-    boolean announces = announcementDue && progress.lacksCommit(log.commitIndex());
+    boolean announces = announcementDue && lacksNews(progress);
     if (!sent && (round.answerWanted() || progress.hasNoProbe() || announces)) {
       sendAppend(ready, progress, round, List.of());
       sent = true;
@@ -637,6 +690,7 @@ final class Leader extends Role {
     LogPosition prev = inLog ? new LogPosition(prevIndex, log.termAt(prevIndex)) : LogPosition.ZERO;
     boolean isEmptyProbe = entries.isEmpty() && progress.hasNoProbe();
     boolean answerMayWait = !round.answerWanted() && !isEmptyProbe;
+    long offer = offerTo(progress, prevIndex + entries.size());
     ready.send(
         progress.peer,
         new RaftMessage.AppendEntries(
@@ -646,31 +700,42 @@ final class Leader extends Role {
             round.number(),
             contactAgeNanos(progress, round),
             answerMayWait,
-            node.lateness().reportedByLeaderNanos()));
+            node.lateness().reportedByLeaderNanos(),
+            offer));
+    if (offer > 0) {
+      offers.made(progress.peer, offer, round.number(), node.now());
+    }
     int bytes = 0;
     for (LogEntry entry : entries) {
       bytes += entry.sizeBytes();
     }
     progress.sent(round.number(), entries.size(), bytes);
-    progress.toldCommit(log.commitIndex());
+    progress.told(log.commitIndex(), offer);
   }
 
   /**
    * The age from which a follower dates its state. It includes that follower's own round trip,
    * because the append may wait in a queue. A silent peer gets the majority's age, which it needs
-   * if it is restoring its log.
+   * if it is restoring its log. While an offer is open, the commit index is out of date even as it
+   * leaves, and that time comes on top (safety rule 2.4).
    */
   private long contactAgeNanos(Progress progress, Round round) {
     long ownAge = node.now() - Math.max(sinceNanos, progress.contactNanos());
-    return Math.max(round.quorumContactAgeNanos(), followers.responds(progress) ? ownAge : 0);
+    long age = Math.max(round.quorumContactAgeNanos(), followers.responds(progress) ? ownAge : 0);
+    return age + node.now() - Math.min(node.now(), offers.coveredNanos());
   }
 
   /**
-   * An index that covers all committed entries. A new leader's commit index may be far behind its
-   * predecessor's until the first entry of its term is committed.
+   * An index that covers all that leaders have committed. A new leader's commit index may be far
+   * behind its predecessor's until the first entry of its term is committed.
    */
-  long readIndex() {
+  long knownIndex() {
     return Math.max(node.log().commitIndex(), firstIndex);
+  }
+
+  /** An index that covers all that any node has committed. */
+  long readIndex() {
+    return Math.max(knownIndex(), offers.highestIndex());
   }
 
   /**

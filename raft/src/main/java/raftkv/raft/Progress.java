@@ -78,6 +78,9 @@ final class Progress {
   /** The commit index in the last append. */
   private long toldCommitIndex;
 
+  /** The highest offer in any append. */
+  private long toldOffer;
+
   private long echoedRound;
   private long contactNanos = NEVER;
   private @Nullable VoterIdentity identity;
@@ -230,13 +233,19 @@ final class Progress {
     return state == State.PROBE && (probeRound == 0 || probeRepeats);
   }
 
-  /** Whether the peer was sent entries that it does not know to be committed. */
-  boolean lacksCommit(long commitIndex) {
-    return state == State.REPLICATE && toldCommitIndex < Math.min(commitIndex, nextIndex - 1);
+  /**
+   * Whether the peer was sent entries that it does not know to be committed, or to be offered. It
+   * has committed by itself what it was offered and has acknowledged.
+   */
+  boolean lacksNews(long commitIndex, long offer) {
+    long knownCommit = Math.max(toldCommitIndex, Math.min(toldOffer, matchIndex));
+    return state == State.REPLICATE
+        && (knownCommit < Math.min(commitIndex, nextIndex - 1) || toldOffer < offer);
   }
 
-  void toldCommit(long commitIndex) {
+  void told(long commitIndex, long offer) {
     toldCommitIndex = commitIndex;
+    toldOffer = Math.max(toldOffer, offer);
   }
 
   /** In PROBE: whether the next append repeats one that is unanswered. */

@@ -105,11 +105,13 @@ public sealed interface RaftMessage {
    * @param round a number that rises with each sending of this leader in this term (safety rule
    *     2.1)
    * @param quorumContactAgeNanos how long ago a majority, and the receiver unless it is silent, was
-   *     known to follow this leader
+   *     known to follow this leader; plus the time for which an offer may have been used unseen
    * @param answerMayWait whether the answer may wait until the entries are durable: the round
    *     serves no heartbeat and no read. Without entries, the append then only announces the commit
-   *     index, and needs no answer
+   *     index or an offer, and needs no answer
    * @param latenessNanos how late the leader's loop runs (ADR 43)
+   * @param offer entries up to here are durable on the leader, which is a majority with the
+   *     receiver; 0 for no offer (ADR 131)
    */
   record AppendEntries(
       LogPosition prev,
@@ -118,9 +120,10 @@ public sealed interface RaftMessage {
       long round,
       long quorumContactAgeNanos,
       boolean answerMayWait,
-      long latenessNanos)
+      long latenessNanos,
+      long offer)
       implements RaftMessage {
-    /** An append of a leader whose loop runs on time. */
+    /** An append without an offer, of a leader whose loop runs on time. */
     public AppendEntries(
         LogPosition prev,
         List<LogEntry> entries,
@@ -128,7 +131,7 @@ public sealed interface RaftMessage {
         long round,
         long quorumContactAgeNanos,
         boolean answerMayWait) {
-      this(prev, entries, leaderCommit, round, quorumContactAgeNanos, answerMayWait, 0);
+      this(prev, entries, leaderCommit, round, quorumContactAgeNanos, answerMayWait, 0, 0);
     }
 
     @Override
@@ -192,7 +195,8 @@ public sealed interface RaftMessage {
   /**
    * Asks the leader for a read index. The numbers of a follower's questions rise.
    *
-   * @param identity lets the question count like an echo (safety rule 2.7); null from older releases
+   * @param identity lets the question count like an echo (safety rule 2.7); null from older
+   *     releases
    */
   record ReadIndex(long question, @Nullable VoterIdentity identity) implements RaftMessage {
     @Override
@@ -206,8 +210,14 @@ public sealed interface RaftMessage {
    *
    * @param readIndex the index to be applied before the read is answered; 0 if the sender refuses
    *     because it does not lead
+   * @param provisional whether that index is only offered, and may never commit (safety rule 2.9)
    */
-  record ReadIndexReply(long question, long readIndex) implements RaftMessage {
+  record ReadIndexReply(long question, long readIndex, boolean provisional) implements RaftMessage {
+    /** A final answer. */
+    public ReadIndexReply(long question, long readIndex) {
+      this(question, readIndex, false);
+    }
+
     @Override
     public void deliver(Handler handler, NodeId from, long term) {
       handler.onReadIndexReply(from, term, this);

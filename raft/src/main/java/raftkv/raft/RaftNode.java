@@ -41,6 +41,7 @@ public final class RaftNode {
   private Role role;
   private Abilities abilities = Abilities.ALL;
   private boolean formationAllowed = true;
+  private boolean mayOffer;
 
   private @Nullable LeaderHint toldLeader;
   private boolean changed = true;
@@ -184,14 +185,33 @@ public final class RaftNode {
     return role.confirmRead(readId);
   }
 
-  /** Whether this node leads, and a follower has entries that it does not know to be committed. */
+  /**
+   * Lets this node make {@linkplain Offers offers} whenever it leads. The caller first makes sure
+   * that no member can return to a release that does not know them (ADR 131).
+   */
+  public void allowOffers() {
+    mayOffer = true;
+  }
+
+  /**
+   * An index that covers all that any node has committed, if this node still leads. It may be above
+   * the commit index, and never commit. 0 on other nodes.
+   */
+  public long readIndex() {
+    return role instanceof Leader leader ? leader.readIndex() : 0;
+  }
+
+  /**
+   * Whether this node leads, and a follower has entries that it does not know to be committed, or
+   * could commit with an offer.
+   */
   public boolean hasUnannouncedCommit() {
     return role instanceof Leader leader && leader.hasUnannouncedCommit();
   }
 
   /**
-   * Makes the next {@link Ready} send the commit index to the followers that lack it. Otherwise
-   * they get it with the next append or heartbeat.
+   * Makes the next {@link Ready} send the commit index and offers to the followers that lack them.
+   * Otherwise they get them with the next append or heartbeat.
    */
   public void announceCommit() {
     if (role instanceof Leader leader) {
@@ -411,11 +431,12 @@ public final class RaftNode {
   }
 
   /**
-   * Whether this node leads, but misses the answers of its majority (ADR 112). It must not conclude
-   * anything from silence meanwhile: it may be the one that nobody reaches.
+   * Whether this node leads, but misses the answers that confirm its rounds: of its majority (ADR
+   * 112), or of the holder of an offer. It must not conclude anything from silence meanwhile: it
+   * may be the one that nobody reaches.
    */
   public boolean isOverdue() {
-    return role instanceof Leader leader && leader.isOverdue();
+    return role instanceof Leader leader && leader.areRoundsOverdue();
   }
 
   /**
@@ -461,6 +482,11 @@ public final class RaftNode {
     return log().commitIndex();
   }
 
+  /** The last index of the part of the log that is durable. */
+  public long durableIndex() {
+    return stable.durableIndex();
+  }
+
   /**
    * The position in front of the first entry that the log still holds. The log store may delete
    * everything up to here: a durable snapshot covers it.
@@ -488,6 +514,14 @@ public final class RaftNode {
   /** How long a leader waits for a majority that is connected, but does not answer or store. */
   long quorumTimeoutNanos() {
     return Math.max(QUORUM_TIMEOUT_NANOS, patientTimeoutNanos());
+  }
+
+  /**
+   * How long after {@link NodeView#freshAsOfNanos} this node read the append that proves it. 0 on a
+   * leader. A caller that was paused needs it, because the append may have waited in a buffer.
+   */
+  public long freshnessAgeNanos() {
+    return role instanceof Follower follower ? follower.freshnessAgeNanos() : 0;
   }
 
   /** Returns a copy of this node's state, for status. */
@@ -605,6 +639,10 @@ public final class RaftNode {
   /** Whether this node may take part in forming a new cluster (safety rule 13.6). */
   boolean mayForm() {
     return formationAllowed && config.founders().contains(self()) && removedAt() == 0;
+  }
+
+  boolean mayOffer() {
+    return mayOffer;
   }
 
   /** Whether this node could be leader: of a new cluster, or as a voter that counts. */

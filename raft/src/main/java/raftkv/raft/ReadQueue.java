@@ -3,14 +3,17 @@ package raftkv.raft;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * A leader's rounds of appends, and the reads that wait until a round confirms their read index
  * (Raft §8, thesis §6.4, safety rule 2.1).
  *
  * <p>A read joins the next round. The round's read index is fixed when the round is built. The
- * round is confirmed when a majority has echoed it or a later one. So an echo of a message that was
- * sent before the read arrived can never confirm the read.
+ * round is confirmed when a majority has echoed it or a later one, and no {@linkplain Offers offer}
+ * holds it up. So an echo of a message that was sent before the read arrived can never confirm the
+ * read.
  */
 final class ReadQueue {
   /** A read and the node that asked for it: a follower, or this node itself for its own clients. */
@@ -23,6 +26,9 @@ final class ReadQueue {
   private List<Read> next = new ArrayList<>();
   private final ArrayDeque<Round> waiting = new ArrayDeque<>();
 
+  /** Each follower's newest question that has a provisional answer. It stands for all earlier. */
+  private final SortedMap<NodeId, Read> deferred = new TreeMap<>();
+
   /** When each recent round was sent, at its number modulo the size. */
   private final long[] sentNanos = new long[REMEMBERED_ROUNDS];
 
@@ -31,6 +37,27 @@ final class ReadQueue {
   /** Adds a read to the next round. */
   void add(Read read) {
     next.add(read);
+  }
+
+  /**
+   * Whether a follower's question may be added. Rounds pile up while they wait for an offer, which
+   * has no time limit. A follower repeats a question that is ignored.
+   */
+  boolean hasRoom() {
+    return waiting.size() < REMEMBERED_ROUNDS;
+  }
+
+  /** Keeps a question for a later round, without asking for one (safety rule 2.9). */
+  void defer(Read read) {
+    deferred.put(read.asker(), read);
+  }
+
+  /** Adds the deferred questions to the next round. */
+  void addDeferred() {
+    if (hasRoom()) {
+      next.addAll(deferred.values());
+      deferred.clear();
+    }
   }
 
   boolean wantsRound() {
@@ -67,13 +94,13 @@ final class ReadQueue {
     }
   }
 
-  /** Removes and returns the rounds that a majority has echoed. */
-  List<Round> takeConfirmed(long echoedByMajority) {
-    if (waiting.isEmpty() || waiting.getFirst().number() > echoedByMajority) {
+  /** Removes and returns the rounds up to the newest confirmed one. */
+  List<Round> takeConfirmed(long confirmedRound) {
+    if (waiting.isEmpty() || waiting.getFirst().number() > confirmedRound) {
       return List.of();
     }
     List<Round> confirmed = new ArrayList<>();
-    while (!waiting.isEmpty() && waiting.getFirst().number() <= echoedByMajority) {
+    while (!waiting.isEmpty() && waiting.getFirst().number() <= confirmedRound) {
       confirmed.add(waiting.removeFirst());
     }
     return confirmed;
@@ -85,7 +112,9 @@ final class ReadQueue {
     for (Round round : waiting) {
       all.addAll(round.reads());
     }
+    all.addAll(deferred.values());
     all.addAll(next);
+    deferred.clear();
     waiting.clear();
     next = new ArrayList<>();
     return all;

@@ -69,6 +69,7 @@
  * Replication
  *   Followers         what a majority of the voters has reached
  *   Progress          what the leader knows about one follower
+ *   Offers            what followers may have committed before their leader
  *   ProposeResult     result of a proposal
  *   DiskSpace         which disk space a proposal may use
  *   SnapshotTransfer  asks the caller to send a snapshot to a follower
@@ -133,6 +134,8 @@
  *       continues under a new one.
  *   <li><b>counts</b>: a vote, echo or ack counts if the log of the node that counts names the
  *       sender's incarnation ({@link raftkv.raft.VotingRules}).
+ *   <li><b>partner</b>: a follower that counts, and is a majority together with its leader.
+ *   <li><b>offer</b>: tells a partner how far the leader's log is durable, so that it can commit.
  * </ul>
  *
  * <p>The package must not know: gRPC, files, threads, clocks, loggers, keys and values.

@@ -22,7 +22,11 @@ final class ClusterChecker {
 
   private record Spoken(Incarnation incarnation, long term) {}
 
+  /** An offer, and its leader's latest membership at that time. */
+  private record Offer(long term, long index, @Nullable Membership membership) {}
+
   private final SortedMap<NodeId, TestNode> nodes;
+  private final Set<Offer> offers = new HashSet<>();
   private final Map<Long, NodeId> leaders = new HashMap<>();
   private final Map<LogPosition, Written> written = new HashMap<>();
   private final Map<NodeId, Spoken> spoken = new HashMap<>();
@@ -77,6 +81,12 @@ final class ClusterChecker {
     ready.messages().forEach(this::checkVote);
     ready.reads().forEach(this::checkRead);
     ready.messages().forEach(this::checkMatched);
+    for (Envelope envelope : ready.messages()) {
+      if (envelope.message() instanceof RaftMessage.AppendEntries append && append.offer() > 0) {
+        Membership latest = node.core().stable().votingRules().membership();
+        offers.add(new Offer(envelope.term(), append.offer(), latest));
+      }
+    }
   }
 
   /**
@@ -156,7 +166,8 @@ final class ClusterChecker {
 
   /**
    * Safety rule 13.2: the majority is one of the latest membership. A change that the leader
-   * appended in this very turn may have come after the commit.
+   * appended in this very turn may have come after the commit. A follower commits under the
+   * membership of the offer, whatever has been appended since.
    */
   private void checkOnMajority(TestNode node, Ready ready, LogEntry entry) {
     VotingRules log = node.core().stable().votingRules();
@@ -165,6 +176,13 @@ final class ClusterChecker {
       isHeld |=
           entry.index() < change.index()
               && isOnMajority(entry, log.membershipAt(change.index() - 1));
+    }
+    for (Offer offer : offers) {
+      isHeld |=
+          !node.core().isLeader()
+              && offer.term() == node.core().term()
+              && offer.index() >= entry.index()
+              && isOnMajority(entry, offer.membership());
     }
     Check.that(isHeld, "a majority holds committed " + entry);
   }

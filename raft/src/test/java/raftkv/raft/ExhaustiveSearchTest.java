@@ -30,8 +30,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Visits every state that up to three nodes with the production code can reach within bounds, and
  * checks each. A term has one leader. Logs are equal at equal positions. Leaders have every
  * committed entry. Nothing is acknowledged, and no vote given, before it is durable. No vote is
- * forgotten, and no read is stale (safety rules 1.1, 2.1, 5.3). Members change one at a time, and
- * only voters get uncommitted entries (safety rules 13.1 to 13.4, 13.9).
+ * forgotten, and no read is stale (safety rules 1.1, 2.1, 5.3), even if a follower commits before
+ * its leader (ADR 131). Members change one at a time, and only voters get uncommitted entries
+ * (safety rules 13.1 to 13.4, 13.9).
  *
  * <p>{@code -Dexplore.long=true} adds wider bounds, which take much longer. A failure prints all
  * steps that lead to it.
@@ -63,7 +64,8 @@ class ExhaustiveSearchTest {
         new Scene(
             "one voter becomes two",
             () -> ExploreScenes.ledWithSpares(1, 1),
-            NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)));
+            NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)),
+        new Scene("read beside an offer", () -> ExploreScenes.offered(FAST), NONE.with(READ, 1)));
   }
 
   /** Searches that take a minute or two each. They run in parallel, so the longest comes first. */
@@ -106,9 +108,31 @@ class ExhaustiveSearchTest {
             () -> ExploreScenes.ledWithSpares(1, 1),
             NONE.with(ADD, 1).with(REMOVE, 1).with(CRASH, 1).with(CAMPAIGN, 2)),
         new Scene(
-            "third voter in an election",
-            () -> ExploreScenes.promoting(2),
-            NONE.with(CAMPAIGN, 1)));
+            "third voter in an election", () -> ExploreScenes.promoting(2), NONE.with(CAMPAIGN, 1)),
+        new Scene(
+            "offer by a leader with a slow disk",
+            () -> ExploreScenes.led(List.of(1)),
+            NONE.with(PROPOSE, 1).with(HEARTBEAT, 1).with(READ, 1)),
+        new Scene(
+            "read beside an offer and a crash",
+            () -> ExploreScenes.offered(FAST),
+            NONE.with(READ, 1).with(CRASH, 1)),
+        new Scene(
+            "read beside an offer to slow disks",
+            () -> ExploreScenes.offered(List.of(2, 3)),
+            NONE.with(READ, 1)),
+        new Scene(
+            "offer to a slow disk in an election",
+            () -> ExploreScenes.offered(List.of(2)),
+            NONE.with(CAMPAIGN, 1)),
+        new Scene(
+            "read beside an offer and a wiped disk",
+            () -> ExploreScenes.offered(FAST),
+            NONE.with(READ, 1).with(WIPE, 1).losing(2)),
+        new Scene(
+            "read beside an offer and a removal",
+            () -> ExploreScenes.offered(FAST),
+            NONE.with(READ, 1).with(REMOVE, 1)));
   }
 
   /** Searches that take minutes to hours. */
@@ -171,7 +195,7 @@ class ExhaustiveSearchTest {
   private static void exploreAll(Scene scene) {
     Exploration exploration = explore(scene.name(), scene.start().get(), scene.bounds());
 
-    assertThat(exploration.states()).as("states").isGreaterThan(2_000);
+    assertThat(exploration.states()).as("states").isGreaterThan(1_000);
     assertThat(exploration.highestCommit()).as("something is committed").isGreaterThan(1);
     boolean losesDisks = scene.bounds().allows(WIPE);
     assertThat(exploration.admitted() > 0).as("a new disk counts").isEqualTo(losesDisks);

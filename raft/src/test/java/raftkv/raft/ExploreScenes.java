@@ -32,6 +32,7 @@ final class ExploreScenes {
             1,
             new Silence(),
             config -> config.withTimes(TIMEOUT_NANOS, TIMEOUT_NANOS, HEARTBEAT_NANOS));
+    cluster.allowOffers();
     cluster.nodes().forEach(cluster::start);
     return cluster;
   }
@@ -70,7 +71,15 @@ final class ExploreScenes {
     return withDisks(ledCluster(3), slow);
   }
 
-  /** The same with that many voters, and blank nodes beside them that can be added. */
+  /** The same after node 1 has stored an entry. Its appends and offers are under way. */
+  static ExploreState offered(List<Integer> slow) {
+    TestCluster cluster = ledCluster(3);
+    cluster.turn(cluster.node(1), core -> core.propose(TestFormat.bytes("offered")));
+    cluster.turn(cluster.node(1), RaftNode::announceCommit);
+    return withDisks(cluster, slow);
+  }
+
+  /** A led cluster with that many voters, and blank nodes beside them that can be added. */
   static ExploreState ledWithSpares(int voters, int spares) {
     TestCluster cluster = ledCluster(voters);
     for (int id = voters + 1; id <= voters + spares; id++) {

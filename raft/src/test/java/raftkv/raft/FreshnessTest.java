@@ -28,7 +28,7 @@ class FreshnessTest {
   void leaderThatHasCommittedNothingOfItsTermVouchesForNothing() {
     log.applied(2);
 
-    ofTerm2.onHeartbeat(2, 500);
+    ofTerm2.onHeartbeat(2, 500, 0);
 
     // Another leader may have committed entry 3 long before.
     assertThat(ofTerm2.asOfNanos()).isEqualTo(-1);
@@ -37,7 +37,7 @@ class FreshnessTest {
   @Test
   void leaderVouchesWithItsOwnCommittedEntryOnceThatIsApplied() {
     log.applied(2);
-    ofTerm2.onHeartbeat(3, 500);
+    ofTerm2.onHeartbeat(3, 500, 0);
 
     log.applied(3);
     ofTerm2.onApplied();
@@ -48,12 +48,12 @@ class FreshnessTest {
   @Test
   void oldestHeartbeatThatWaitsIsNotStarvedByNewerOnes() {
     log.applied(2);
-    ofTerm2.onHeartbeat(3, 500);
-    ofTerm2.onHeartbeat(3, 600);
+    ofTerm2.onHeartbeat(3, 500, 0);
+    ofTerm2.onHeartbeat(3, 600, 0);
 
     log.applied(3);
     ofTerm2.onApplied();
-    ofTerm2.onHeartbeat(3, 700);
+    ofTerm2.onHeartbeat(3, 700, 0);
 
     assertThat(ofTerm2.asOfNanos()).isEqualTo(700);
   }

@@ -32,6 +32,7 @@ final class GraphDigest {
           "now",
           "isLinkLost",
           "toldCommitIndex",
+          "toldOffer",
           "timedIndex",
           "leaderResigned",
           "incarnations",

@@ -82,7 +82,8 @@ class LatenessTest {
     node.hear(
         2,
         1,
-        new RaftMessage.AppendEntries(at(1, 1), List.of(), 1, round, 0, false, lateMillis * MILLI));
+        new RaftMessage.AppendEntries(
+            at(1, 1), List.of(), 1, round, 0, false, lateMillis * MILLI, 0));
   }
 
   @Test

@@ -109,6 +109,7 @@ final class Notation {
               + message.prev()
               + ", commit "
               + message.leaderCommit()
+              + (message.offer() == 0 ? "" : ", offer " + message.offer())
               + ", round "
               + message.round()
               + (message.answerMayWait() || message.entries().isEmpty() ? "" : ", answer now")
@@ -159,7 +160,11 @@ final class Notation {
       text =
           message.readIndex() == 0
               ? "no read index, question " + number(message.question())
-              : "ReadIndex " + message.readIndex() + ", question " + number(message.question());
+              : "ReadIndex "
+                  + message.readIndex()
+                  + (message.provisional() ? " if it commits" : "")
+                  + ", question "
+                  + number(message.question());
     }
   }
 }

@@ -50,6 +50,7 @@ final class RandomRun implements TestCluster.Trace {
     UnaryOperator<RaftConfig> adjust = config -> TestConfigs.copy(config, append, window, 200);
     cluster = new TestCluster(founders, seed, this, adjust);
     cluster.retainedBytes = retained;
+    cluster.allowOffers();
     changes = changesMembers ? new RandomChanges(cluster, random) : null;
   }
 
@@ -134,6 +135,7 @@ final class RandomRun implements TestCluster.Trace {
     TestNode node = anyNode();
     if (node.isUp() && node.disk().hasQueued() && chance(600)) {
       cluster.persistOne(node);
+      cluster.turn(node, RaftNode::announceCommit);
     }
   }
 

@@ -24,6 +24,9 @@ final class ScriptInputs {
     commands.put("pass", this::pass);
     commands.put("propose", this::propose);
     commands.put("read", this::read);
+    commands.put("offers", words -> cluster().allowOffers());
+    commands.put(
+        "announce", words -> cluster().turn(setting.node(words, 0), RaftNode::announceCommit));
     commands.put("persist", this::persist);
     commands.put("link-lost", this::linkLost);
     commands.put("transfer", this::transfer);

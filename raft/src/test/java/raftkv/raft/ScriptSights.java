@@ -9,6 +9,7 @@ import java.util.stream.LongStream;
 
 /** Commands that print or check the state of nodes and their logs. */
 final class ScriptSights {
+  private static final long MILLISECOND = 1_000_000;
   private static final long SECOND = 1_000_000_000;
 
   private final ScriptSetting setting;
@@ -24,6 +25,7 @@ final class ScriptSights {
     commands.put("show", words -> setting.each(words, this::show));
     commands.put("peers", this::peers);
     commands.put("levels", this::levels);
+    commands.put("freshness", words -> setting.each(words, this::freshness));
     commands.put("pending", words -> pending());
     commands.put("expect-leader", this::expectLeader);
     commands.put("expect-no-leader", words -> setting.each(words, this::expectNoLeader));
@@ -51,6 +53,13 @@ final class ScriptSights {
             view.commitIndex(),
             view.durableIndex(),
             view.counts() ? "counts" : "does not count"));
+  }
+
+  /** Prints how old a node takes its state to be, and whether a leader's lease clock stands. */
+  private void freshness(TestNode node) {
+    long ageMillis = (node.clockNanos() - node.core().view().freshAsOfNanos()) / MILLISECOND;
+    String overdue = node.core().isOverdue() ? ", and its rounds are overdue" : "";
+    trace.line(node.id + " has a state of " + ageMillis + " ms ago" + overdue);
   }
 
   private void show(TestNode node) {

@@ -68,7 +68,7 @@ class Section53ReplicationTest {
   void keepsWhatIsBehindAnAppendThatFits() {
     PaperNode node = new PaperNode(3, 1, 2, 2, 2);
 
-    node.hearAppend(2, 2, at(1, 1), 1, 2);
+    node.hearAppend(2, 3, at(1, 1), 1, 2);
 
     assertThat(node.logTerms()).containsExactly(1L, 2L, 2L, 2L);
     assertThat(replyTo(node).matchIndex()).isEqualTo(2);

@@ -33,6 +33,7 @@ final class TestCluster {
   private final long seed;
   private final Trace trace;
   private final UnaryOperator<RaftConfig> adjust;
+  private boolean allowsOffers;
 
   TestCluster(int size, long seed, Trace trace, UnaryOperator<RaftConfig> adjust) {
     this.seed = seed;
@@ -62,6 +63,12 @@ final class TestCluster {
     return checker.promises();
   }
 
+  /** Lets all nodes make offers from now on, also after a restart. */
+  void allowOffers() {
+    allowsOffers = true;
+    nodes.values().stream().filter(TestNode::isUp).forEach(node -> node.core().allowOffers());
+  }
+
   /** Skips checks of disks, because the test plays some nodes. */
   void trustOthers() {
     checker.trustDisks();
@@ -88,6 +95,9 @@ final class TestCluster {
     RaftConfig config = RaftConfig.of(node.id, known, new TestFormat(), Bytes.EMPTY);
     RaftConfig adjusted = adjust.apply(TestConfigs.checked(config));
     node.start(adjusted.withNewestLevel(node.newestLevel), seed);
+    if (allowsOffers) {
+      node.core().allowOffers();
+    }
     RaftLog log = node.core().log();
     log.dropThrough(droppable(node, log.snapshot().index()));
     checker.started(node);

@@ -11,9 +11,10 @@ import raftkv.ports.StateMachine.Mark;
 import raftkv.raft.Check;
 
 /**
- * Forwarded writes without an id, whose fate this node finds out by itself: it is a replica and
- * applies them too. Each copy has a mark, and may be proposed in one term only (safety rule 3.5).
- * Owned by the loop.
+ * Forwarded writes whose outcome this node learns by itself: it is a replica and applies them too.
+ * Each copy has a mark, and may be proposed in one term only (safety rule 3.5). A write without an
+ * id depends on that when the leader's reply is lost. For a write with an id it only saves time,
+ * because this node may apply it before the leader (ADR 131). Owned by the loop.
  */
 final class MarkedWrites {
   private final LongSupplier random;
@@ -93,8 +94,10 @@ final class MarkedWrites {
     }
   }
 
-  /** Removes and returns all writes. */
+  /** Forgets all marks, and returns the writes that depend on theirs. */
   List<WriteCall> takeAll() {
-    return takeDropped(Long.MAX_VALUE);
+    List<WriteCall> all = takeDropped(Long.MAX_VALUE);
+    all.removeIf(call -> call.request.identified());
+    return all;
   }
 }

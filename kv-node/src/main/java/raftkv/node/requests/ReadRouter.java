@@ -219,7 +219,8 @@ public final class ReadRouter {
       return null;
     }
     NodeView view = context.raft.view();
-    long freshAsOf = context.pauses.certain(view.freshAsOfNanos());
+    long age = context.raft.freshnessAgeNanos();
+    long freshAsOf = context.pauses.certain(view.freshAsOfNanos() + age) - age;
     // In the turn in which a snapshot arrives, the core is ahead of the state machine.
     boolean isKnown = freshAsOf >= 0 && machine.appliedIndex() >= view.appliedIndex();
     long lag = isKnown ? Math.max(0, context.clock() - freshAsOf) : -1;

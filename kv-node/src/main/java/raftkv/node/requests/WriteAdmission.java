@@ -22,6 +22,13 @@ final class WriteAdmission {
   /** Some entries may queue up while apply is paused, so that one prefetch serves many. */
   private static final int MAX_PAUSED_ENTRIES = 256;
 
+  /**
+   * A refusal that the write has not got yet.
+   *
+   * @param readIndex covers all that any node had committed when the write was first refused
+   */
+  record Postponed(Refusal refusal, long readIndex, long deadlineNanos) {}
+
   private final NodeContext context;
   private final NodePorts ports;
   private final BooleanSupplier snapshotOverdue;
@@ -106,18 +113,29 @@ final class WriteAdmission {
   }
 
   /**
-   * Whether the write waits, instead of getting this refusal. No client retries DISK_FULL, but a
-   * single full disk can cause it for a moment: until this node has noticed its own, or while the
-   * peer with space is late. So the write gets two election timeouts, unless all peers are full.
+   * Whether the write waits, instead of getting this refusal. No client retries a refusal, so the
+   * write gets up to two election timeouts if its cause may be about to pass:
+   *
+   * <ul>
+   *   <li>A single full disk causes DISK_FULL for a moment: until this node has noticed its own, or
+   *       while the peer with space is late.
+   *   <li>Other refusals depend on this node's state. A follower may already have acknowledged a
+   *       delete or a new limit that is not applied here (ADR 131).
+   * </ul>
    */
-  boolean waitsForSpace(WriteCall call, Refusal refusal) {
-    if (refusal.reason() != Refusal.Reason.DISK_FULL || !context.raft.mayOtherVoterHaveSpace()) {
-      return false;
-    }
-    if (call.spaceDeadlineNanos == null) {
-      call.spaceDeadlineNanos = context.now() + 2 * context.raft.longestTimeoutNanos();
-    }
-    return context.now() < call.spaceDeadlineNanos;
+  boolean postpones(WriteCall call, Refusal refusal) {
+    Postponed first = call.postponed;
+    long readIndex = first == null ? context.raft.readIndex() : first.readIndex();
+    long deadlineNanos =
+        first == null
+            ? context.now() + 2 * context.raft.longestTimeoutNanos()
+            : first.deadlineNanos();
+    call.postponed = new Postponed(refusal, readIndex, deadlineNanos);
+    boolean mayPass =
+        refusal.reason() == Refusal.Reason.DISK_FULL
+            ? context.raft.mayOtherVoterHaveSpace()
+            : ports.machine().appliedIndex() < readIndex;
+    return mayPass && context.now() < deadlineNanos;
   }
 
   /** During a known shortage the core decides, because other nodes may have space. */

@@ -55,8 +55,8 @@ final class WriteCall extends PendingRequest<Written> {
   /** The load of the values that the command needs; null if it has needed none so far. */
   ValueCheck.@Nullable Load load;
 
-  /** Until when the write waits for disk space; null if it has not lacked any so far. */
-  @Nullable Long spaceDeadlineNanos;
+  /** The refusal that the leader has postponed last; null if there was none so far. */
+  WriteAdmission.@Nullable Postponed postponed;
 
   /** The only term in which the write may be proposed; 0 for any. */
   final long onlyInTerm;

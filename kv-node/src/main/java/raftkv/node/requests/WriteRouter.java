@@ -102,7 +102,7 @@ public final class WriteRouter {
   /** Limits the answers to undecided writes that were proposed on this node. */
   private final Budget answers;
 
-  /** Forwarded writes without an id, from level 2 on. */
+  /** Forwarded writes without an id from level 2 on, and all from level 6 on. */
   private final MarkedWrites marked;
 
   private final ProposedMarks proposedMarks = new ProposedMarks();
@@ -258,7 +258,7 @@ public final class WriteRouter {
   }
 
   private void refuse(WriteCall call, Refusal refusal) {
-    if (admission.waitsForSpace(call, refusal)) {
+    if (admission.postpones(call, refusal)) {
       await(call);
     } else {
       finish(call, refusal);
@@ -397,7 +397,10 @@ public final class WriteRouter {
   // Forwarding.
 
   private void forward(WriteCall call, NodeId leader) {
-    send(call, leader, findsItsFateHere(call) ? marked.add(call, context.raft.term()) : null);
+    boolean mayApplyFirst =
+        FormatLevel.of(ports.machine().level()).allowsOffers() && context.mayGiveResults();
+    boolean marks = mayApplyFirst || findsItsFateHere(call);
+    send(call, leader, marks ? marked.add(call, context.raft.term()) : null);
   }
 
   private void send(WriteCall call, NodeId leader, @Nullable Mark mark) {
@@ -448,7 +451,7 @@ public final class WriteRouter {
     Check.that(call.state() == State.FORWARDED, "a reply belongs to a forwarded write");
     boolean unknown = reply.isRefusedFor(Reason.OUTCOME_UNKNOWN);
     boolean undecided = unknown || (call.isResent() && !reply.isDone());
-    if (undecided && call.mark != null) {
+    if (undecided && call.mark != null && !call.request.identified()) {
       watch(call);
       return;
     }
@@ -532,6 +535,8 @@ public final class WriteRouter {
     if (entry.kind() == EntryKind.COMMAND) {
       WriteCall met = marked.takeApplied(ports.machine().markOf(entry.body()));
       if (met != null) {
+        // The leader may still be working on it, so it keeps its slot until the reply comes.
+        met.becomes(State.DONE);
         finish(met, Outcome.of(new Written(entry.position(), answer, false)));
       }
     }
@@ -622,8 +627,8 @@ public final class WriteRouter {
       finish(call, notReady.refusal());
     } else if (call.state() == State.QUEUED) {
       finish(call, NO_ROOM_AT_LEADER);
-    } else if (call.spaceDeadlineNanos != null && context.raft.isLeader()) {
-      finish(call, admission.shortage());
+    } else if (call.postponed != null && context.raft.isLeader()) {
+      finish(call, call.postponed.refusal());
     } else {
       finish(call, Refusal.noLeader());
     }

@@ -76,7 +76,7 @@ final class SnapshotDemand {
    * because a node with a full disk goes on applying entries from memory.
    */
   private long storedIndex() {
-    return Math.min(context.raft.commitIndex(), context.raft.view().durableIndex());
+    return Math.min(context.raft.commitIndex(), context.raft.durableIndex());
   }
 
   private boolean isBlocked() {

@@ -72,15 +72,15 @@ public final class ProcessPauses {
   }
 
   /**
-   * Corrects the time up to which the core considers the state fresh: returns the beginning of a
-   * pause if the messages may be as old as that.
+   * Corrects the time at which a message was read: returns the beginning of a pause if it may have
+   * arrived as early as that.
    */
-  public long certain(long freshAsOfNanos) {
+  public long certain(long readNanos) {
     for (Doubt doubt : doubts) {
-      if (freshAsOfNanos <= doubt.untilNanos) {
-        return Math.min(freshAsOfNanos, doubt.fellAsleepNanos);
+      if (readNanos <= doubt.untilNanos) {
+        return Math.min(readNanos, doubt.fellAsleepNanos);
       }
     }
-    return freshAsOfNanos;
+    return readNanos;
   }
 }

@@ -278,6 +278,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     ballots.appended(node, write);
     admitting.appended(node, write);
     logs.appended(node, write);
+    committed.checkWritten(node, write.commitIndex());
     trace.add(
         TraceEvent.APPENDED,
         node.value(),

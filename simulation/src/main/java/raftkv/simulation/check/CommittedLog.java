@@ -143,7 +143,7 @@ public final class CommittedLog {
       return; // checked once another node applies the entry
     }
     if (before == null) {
-      checkOnMajority(entry);
+      checkOnMajority(entry.position());
       long term = logs.of(node).written.hardState().term();
       items.add(new Item(entry, answer, hash, nowNanos, term));
       corrupted.known(entry.index(), hash, nowNanos);
@@ -170,9 +170,16 @@ public final class CommittedLog {
     corrupted.compare(node, entry.index(), before.hash.equals(hash), nowNanos);
   }
 
-  private void checkOnMajority(LogEntry entry) {
+  /** Checks the commit index that a node writes. It may have committed by itself (ADR 131). */
+  void checkWritten(NodeId node, long commitIndex) {
+    if (commitIndex > lastIndex()) {
+      checkOnMajority(new LogPosition(commitIndex, logs.of(node).written.termAt(commitIndex)));
+    }
+  }
+
+  private void checkOnMajority(LogPosition entry) {
     if (!configurations.isOnMajority(entry)) {
-      throw violations.violated(CHECKER, entry + " is applied, but no majority holds it durably");
+      throw violations.violated(CHECKER, entry + " is committed, but no majority holds it durably");
     }
   }
 

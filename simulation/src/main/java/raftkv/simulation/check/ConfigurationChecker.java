@@ -151,8 +151,8 @@ final class ConfigurationChecker {
   // Commits.
 
   /** Whether a majority holds the entry, under its own configuration or a later one. */
-  boolean isOnMajority(LogEntry entry) {
-    Predicate<NodeId> holds = voter -> logs.hasHeld(voter, entry.position());
+  boolean isOnMajority(LogPosition entry) {
+    Predicate<NodeId> holds = voter -> logs.hasHeld(voter, entry);
     long since = committed.latest().index();
     return committed.latest().hasMajority(holds)
         || proposals.stream()

@@ -10,6 +10,7 @@ import raftkv.simulation.Scenario;
 import raftkv.simulation.SimWorld;
 import raftkv.simulation.busy.DeafCandidateCheck;
 import raftkv.simulation.busy.DeposedLeaderCheck;
+import raftkv.simulation.busy.PartnerCheck;
 import raftkv.simulation.busy.PowerCutCheck;
 import raftkv.simulation.busy.PromptnessCheck;
 import raftkv.simulation.busy.RestartedFollowerCheck;
@@ -37,7 +38,10 @@ public final class SeedRun {
           DeposedLeaderCheck::cutDuringFsync,
           DeposedLeaderCheck::returnsDamaged,
           DeposedLeaderCheck::hidesLastCommit,
-          DeafCandidateCheck::run);
+          DeafCandidateCheck::run,
+          PartnerCheck::holderIsCutOff,
+          PartnerCheck::holderRestarts,
+          PartnerCheck::disksHang);
 
   private SeedRun() {}
 

@@ -1,0 +1,190 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.node.VirtualTime.MILLI;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.node.contract.LeaseRequest;
+import raftkv.node.contract.LeaseRequest.LeaseTime;
+import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.WriteRequest;
+import raftkv.ports.FormatLevel;
+import raftkv.ports.PeerMessage;
+import raftkv.ports.Transport;
+import raftkv.ports.Written;
+import raftkv.raft.RaftMessage;
+import raftkv.state.model.GrantLease;
+import raftkv.state.model.Limit;
+import raftkv.state.model.OnlineLimits;
+import raftkv.state.model.SetLimits;
+
+/** What clients see while a follower has committed more than its leader (ADR 131). */
+class PartnerTest {
+  private static final long LEASE = 7;
+
+  private final FixedCluster cluster = new FixedCluster(3, 11);
+  private KvNode leader;
+  private KvNode partner;
+  private KvNode third;
+
+  private void start(FormatLevel level) {
+    for (int id = 1; id <= 3; id++) {
+      cluster.node(id).newestLevel = level.number();
+    }
+    cluster.segmentsOf(1 << 20);
+    cluster.startAll();
+    leader = cluster.awaitLeader();
+    partner = cluster.otherThan(leader);
+    third = cluster.otherThan(leader, partner);
+    cluster.until(() -> third.machine.level() == level.number());
+    cluster.pass(100);
+  }
+
+  /** From now on, the leader commits nothing: one disk hangs, and the other's acks are lost. */
+  private void hideCommits() {
+    third.hang(Job.DISK);
+    cluster.network.loses = (from, message) -> from.equals(partner.id) && isAck(message);
+  }
+
+  private void endFaults() {
+    cluster.network.loses = (from, message) -> false;
+  }
+
+  private static boolean isAck(PeerMessage message) {
+    return message instanceof PeerMessage.Core core
+        && core.envelope().message() instanceof RaftMessage.AppendEntriesReply;
+  }
+
+  private void write(KvNode node, String command) {
+    assertThat(cluster.await(node.write(command))).matches(Outcome::isDone);
+  }
+
+  @Test
+  void aReadOnTheLeaderWaitsForWhatAFollowerHasAcknowledged() {
+    start(FormatLevel.NEWEST);
+    hideCommits();
+    write(partner, "k=new");
+    ReadOf read = leader.read("k");
+    cluster.pass(1_000);
+    assertThat(leader.value("k")).isNull();
+    assertThat(read.isThere()).isFalse();
+
+    partner.restart();
+    endFaults();
+
+    cluster.await(read);
+    assertThat(read.value()).isEqualTo("new");
+  }
+
+  /** A member could still be rolled back to a release that acknowledges too little. */
+  @Test
+  void belowLevel6OnlyTheLeaderCommits() {
+    start(FormatLevel.MARGINS);
+    hideCommits();
+
+    Answer<Outcome<Written>> write = partner.write("k=new");
+    cluster.pass(1_000);
+
+    assertThat(write.isThere()).isFalse();
+    assertThat(cluster.await(leader.read("k"))).matches(Outcome::isDone);
+  }
+
+  @Test
+  void aLeaseOutlivesTheWaitOfItsRenewalAndThenExpires() {
+    start(FormatLevel.NEWEST);
+    cluster.await(leader.submit(new GrantLease(null, LEASE, 2_000)));
+    hideCommits();
+    write(partner, "k=v");
+    Answer<Outcome<LeaseTime>> renewal = new Answer<>();
+    long deadline = cluster.time.nowNanos() + 20_000 * MILLI;
+    leader.requests().lease(new LeaseRequest(LEASE, true, deadline), renewal);
+    cluster.pass(10_000);
+    assertThat(renewal.isThere()).isFalse();
+
+    endFaults();
+
+    assertThat(cluster.await(renewal)).isEqualTo(Outcome.of(new LeaseTime(2_000, 2_000)));
+    cluster.pass(2_500);
+    assertThat(leader.machine.leaseBook().find(LEASE)).isNull();
+  }
+
+  @Test
+  void aWriteIsNotRefusedForAQuotaThatAFollowerHasFreed() {
+    fillAndDeleteThroughThePartner();
+
+    Answer<Outcome<Written>> put = leader.write("k=v");
+    cluster.pass(100);
+    endFaults();
+
+    assertThat(cluster.await(put)).matches(Outcome::isDone);
+  }
+
+  @Test
+  void aRefusalWaitsForAnOfferNoLongerThanTwoElectionTimeouts() {
+    fillAndDeleteThroughThePartner();
+
+    Answer<Outcome<Written>> put = leader.write("k=v");
+    Answer<Outcome<Written>> hasty = leader.write("k=v", false, WriteRequest.Routing.ANY, 100);
+    cluster.pass(700);
+
+    assertThat(put.get().refusal()).isEqualTo(Refusal.quotaExceeded());
+    assertThat(hasty.get().refusal()).isEqualTo(Refusal.quotaExceeded());
+  }
+
+  private void fillAndDeleteThroughThePartner() {
+    start(FormatLevel.NEWEST);
+    cluster.await(leader.submit(new SetLimits(OnlineLimits.of(Map.of(Limit.DATA_BYTES, 5_000L)))));
+    write(leader, "large=" + "v".repeat(6_000));
+    assertThat(cluster.await(leader.write("k=v")).refusal()).isEqualTo(Refusal.quotaExceeded());
+    hideCommits();
+    write(partner, "large=");
+  }
+
+  /**
+   * A heartbeat is already 1 s old when it reaches the buffer, where it waits for another second.
+   */
+  @Test
+  void aPauseAddsToTheAgeOfAState() {
+    start(FormatLevel.NEWEST);
+    hideCommits();
+    write(partner, "k=new");
+    cluster.pass(1_000);
+    third.pause();
+    cluster.pass(60);
+    cluster.cutOff(third);
+    cluster.pass(940);
+
+    third.resume();
+    ReadOf tooOld = third.read("k", new ReadRequest.Stale(0, 1_500 * MILLI), 10);
+    ReadOf oldEnough = third.read("k", new ReadRequest.Stale(0, 2_500 * MILLI), 10);
+
+    assertThat(cluster.await(tooOld)).matches(each -> each.isRefusedFor(Refusal.Reason.TOO_STALE));
+    assertThat(cluster.await(oldEnough)).matches(Outcome::isDone);
+  }
+
+  /** The network checks that no more writes are in flight than the leader accepts. */
+  @Tag("long")
+  @Test
+  void aWriteKeepsItsSlotUntilTheLeaderHasReplied() {
+    start(FormatLevel.NEWEST);
+    hideCommits();
+    List<Answer<Outcome<Written>>> writes = new ArrayList<>();
+    Stream.generate(() -> partner.write("k=v"))
+        .limit(Transport.MAX_FORWARDS + 10)
+        .forEach(writes::add);
+    cluster.pass(500);
+    assertThat(writes).filteredOn(Answer::isThere).hasSize(Transport.MAX_FORWARDS);
+
+    endFaults();
+
+    assertThat(writes).map(cluster::await).allMatch(Outcome::isDone);
+  }
+}
