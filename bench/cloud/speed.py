@@ -40,6 +40,10 @@ def follower(session: Session) -> None:
                     for operation in "put", "get":
                         result = succeeded(target.load(operation, 2 if operation == "put" else 1))
                         session.record(cluster, f"{round_trip} ms: {operation} on {role}, p50 ms", result.p50_ms)
+                for role, target in ("the leader", leader), ("a follower", node):
+                    gets, _ = together(partial(target.load, "get", 2), partial(leader.load, "put", 2, rate=200))
+                    name = f"{round_trip} ms: get on {role} beside 200 puts/s, p50 ms"
+                    session.record(cluster, name, succeeded(gets).p50_ms)
                 events, _ = together(partial(node.load, "watch", 4), partial(leader.load, "put", 4, rate=10))
                 session.record(cluster, f"{round_trip} ms: event on a follower, p50 ms", succeeded(events).p50_ms)
         for cluster in session.in_turns(clusters):

@@ -19,6 +19,7 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Written;
+import raftkv.raft.Envelope;
 import raftkv.raft.RaftMessage;
 import raftkv.service.Callbacks;
 import raftkv.service.Draft;
@@ -37,6 +38,7 @@ import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.RangeQuery;
+import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 import raftkv.state.watch.Batch;
@@ -53,12 +55,13 @@ class RoundTripTest {
   private static final long HOLDER = 7;
   private static final long WAITER = 8;
 
-  private final FixedCluster cluster = new FixedCluster(3, 1);
+  private FixedCluster cluster = new FixedCluster(3, 1);
   private KvNode leader;
   private KvNode follower;
 
   enum Kind {
     NATIVE_WRITE,
+    NATIVE_WRITE_WITH_AN_ID,
     ETCD_WRITE,
     ETCD_WRITE_THAT_READS,
     LINEARIZABLE_READ,
@@ -75,7 +78,11 @@ class RoundTripTest {
   private record Cost(double roundTrips, long fsyncs) {}
 
   private void start(FormatLevel level) {
-    for (int id = 1; id <= 3; id++) {
+    start(level, 3);
+  }
+
+  private void start(FormatLevel level, int voters) {
+    for (int id = 1; id <= voters; id++) {
       cluster.node(id).newestLevel = level.number();
     }
     cluster.segmentsOf(1 << 20);
@@ -93,25 +100,31 @@ class RoundTripTest {
 
   @ParameterizedTest
   @CsvSource({
-    "NATIVE_WRITE,                   1, 1,   1",
-    "ETCD_WRITE,                     1, 1,   1",
-    "ETCD_WRITE_THAT_READS,          1, 1,   1",
-    "LINEARIZABLE_READ,              1, 1,   0",
-    "STALE_READ,                     0, 0,   0",
-    "WATCH_FROM_NOW,                 1, 1,   0",
-    "WATCH_FROM_AN_INDEX,            0, 0,   0",
-    "EVENT_OF_A_WRITE_ON_THE_LEADER, 1, 0.5, 1",
-    "RENEWAL,                        1, 2,   0",
-    "LEASE_WITH_ITS_KEYS,            1, 2,   0",
-    "FREE_LOCK,                      1, 1,   1",
-    "LOCK_RELEASED_ON_THE_LEADER,    2, 1.5, 1"
+    "NATIVE_WRITE,                   1, 1,   2,   1",
+    "NATIVE_WRITE_WITH_AN_ID,        1, 1,   2,   1",
+    "ETCD_WRITE,                     1, 1,   2,   1",
+    "ETCD_WRITE_THAT_READS,          1, 1,   2,   1",
+    "LINEARIZABLE_READ,              1, 1,   2,   0",
+    "STALE_READ,                     0, 0,   0,   0",
+    "WATCH_FROM_NOW,                 1, 1,   2,   0",
+    "WATCH_FROM_AN_INDEX,            0, 0,   0,   0",
+    "EVENT_OF_A_WRITE_ON_THE_LEADER, 1, 0.5, 1.5, 1",
+    "RENEWAL,                        1, 2,   2,   0",
+    "LEASE_WITH_ITS_KEYS,            1, 2,   2,   0",
+    "FREE_LOCK,                      1, 1,   2,   1",
+    "LOCK_RELEASED_ON_THE_LEADER,    2, 1.5, 3.5, 1"
   })
-  void aRequestTakesNoMoreThanItNeeds(Kind kind, double onLeader, double onFollower, long fsyncs) {
-    start(FormatLevel.NEWEST);
-    // The repetitions meet the heartbeats at different moments.
-    for (int i = 0; i < 3; i++) {
-      assertThat(cost(kind, leader, "l" + i)).isEqualTo(new Cost(onLeader, fsyncs));
-      assertThat(cost(kind, follower, "f" + i)).isEqualTo(new Cost(onFollower, fsyncs));
+  void aRequestTakesNoMoreThanItNeeds(
+      Kind kind, double onLeader, double onFollowerOf3, double onFollowerOf5, long fsyncs) {
+    for (int voters : new int[] {3, 5}) {
+      cluster = new FixedCluster(voters, 1);
+      start(FormatLevel.NEWEST, voters);
+      double onFollower = voters == 3 ? onFollowerOf3 : onFollowerOf5;
+      // The repetitions meet the heartbeats at different moments.
+      for (int i = 0; i < 3; i++) {
+        assertThat(cost(kind, leader, "l" + i)).isEqualTo(new Cost(onLeader, fsyncs));
+        assertThat(cost(kind, follower, "f" + i)).isEqualTo(new Cost(onFollower, fsyncs));
+      }
     }
   }
 
@@ -120,6 +133,10 @@ class RoundTripTest {
     Put put = new Put(null, key(name), KvValue.text("v".repeat(4 << 10)));
     return switch (kind) {
       case NATIVE_WRITE -> run(done -> write(node, put, Acknowledge.COMMITTED, done));
+      case NATIVE_WRITE_WITH_AN_ID -> {
+        Put once = new Put(RequestIdentity.of(name, 1), put.key(), put.value());
+        yield run(done -> write(node, once, Acknowledge.COMMITTED, done));
+      }
       case ETCD_WRITE -> run(done -> write(node, put, Acknowledge.APPLIED_HERE, done));
       case ETCD_WRITE_THAT_READS -> writeThatReads(service, put);
       case LINEARIZABLE_READ -> run(done -> read(service, new ReadRequest.Linearizable(), done));
@@ -165,15 +182,42 @@ class RoundTripTest {
     return time(() -> write(leader, unlock, Acknowledge.COMMITTED, () -> {}), granted);
   }
 
-  /** Its leader may be of a release that sends the commit index only with its next heartbeat. */
+  /** Its leader may be of a release that sends the commit index only with a round. */
   @Test
   void belowLevel5AFollowerAsksForTheCommitIndex() {
     start(FormatLevel.LARGE_TXNS);
     cluster.network.loses = (from, message) -> isAnnouncement(message);
+    cluster.network.alters = RoundTripTest::withoutIdentity;
     cluster.network.latencyNanos = MILLI;
     for (int i = 0; i < 5; i++) {
       assertThat(cost(Kind.ETCD_WRITE, follower, "k" + i).roundTrips()).isLessThanOrEqualTo(0.5);
     }
+  }
+
+  /** Earlier releases do not read the identity in a question. */
+  private static PeerMessage withoutIdentity(PeerMessage message) {
+    if (message instanceof PeerMessage.Core core
+        && core.envelope().message() instanceof RaftMessage.ReadIndex read) {
+      Envelope sent = core.envelope();
+      RaftMessage bare = new RaftMessage.ReadIndex(read.question(), null);
+      return new PeerMessage.Core(new Envelope(sent.from(), sent.to(), sent.term(), bare));
+    }
+    return message;
+  }
+
+  @Test
+  void aReadDoesNotWaitForTheAnnouncementInAStreamOfWrites() {
+    start(FormatLevel.NEWEST);
+    cluster.network.latencyNanos = MILLI / 10;
+    cluster.pass(100);
+    for (int i = 0; i < 3; i++) {
+      cluster.await(leader.write("k=" + i));
+    }
+    long began = cluster.time.nowNanos();
+
+    cluster.await(follower.read("k"));
+
+    assertThat(cluster.time.nowNanos() - began).isLessThan(MILLI / 2);
   }
 
   @Test
@@ -218,7 +262,7 @@ class RoundTripTest {
     }
     cluster.until(() -> latencies.size() == 2_000);
 
-    assertThat(latencies).allMatch(nanos -> nanos <= 300 * MILLI + 3 * FSYNC_NANOS);
+    assertThat(latencies).allMatch(nanos -> nanos <= 150 * MILLI + 3 * FSYNC_NANOS);
   }
 
   /** The network checks that the follower keeps the limit of its leader's release. */

@@ -439,6 +439,8 @@ final class Leader extends Role {
       if (isProvisional) {
         reads.defer(read);
       }
+      // The reads wait until the asker has committed that index.
+      announcementDue |= lacksNews(progress);
     } else if (reads.hasRoom()) {
       reads.add(read);
     }

@@ -1,5 +1,6 @@
 package raftkv.raft;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,7 +27,7 @@ final class ClusterChecker {
   private record Offer(long term, long index, @Nullable Membership membership) {}
 
   private final SortedMap<NodeId, TestNode> nodes;
-  private final Set<Offer> offers = new HashSet<>();
+  private final List<Offer> offers = new ArrayList<>();
   private final Map<Long, NodeId> leaders = new HashMap<>();
   private final Map<LogPosition, Written> written = new HashMap<>();
   private final Map<NodeId, Spoken> spoken = new HashMap<>();

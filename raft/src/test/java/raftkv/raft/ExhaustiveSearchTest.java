@@ -65,7 +65,10 @@ class ExhaustiveSearchTest {
             "one voter becomes two",
             () -> ExploreScenes.ledWithSpares(1, 1),
             NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)),
-        new Scene("read beside an offer", () -> ExploreScenes.offered(FAST), NONE.with(READ, 1)));
+        new Scene(
+            "read after a follower's commit",
+            () -> ExploreScenes.committedByOffer(FAST),
+            NONE.with(READ, 1).with(CRASH, 1)));
   }
 
   /** Searches that take a minute or two each. They run in parallel, so the longest comes first. */
@@ -126,13 +129,17 @@ class ExhaustiveSearchTest {
             () -> ExploreScenes.offered(List.of(2)),
             NONE.with(CAMPAIGN, 1)),
         new Scene(
-            "read beside an offer and a wiped disk",
-            () -> ExploreScenes.offered(FAST),
+            "a follower's commit and a wiped disk",
+            () -> ExploreScenes.committedByOffer(FAST),
             NONE.with(READ, 1).with(WIPE, 1).losing(2)),
         new Scene(
-            "read beside an offer and a removal",
-            () -> ExploreScenes.offered(FAST),
-            NONE.with(READ, 1).with(REMOVE, 1)));
+            "a follower's commit and a removal",
+            () -> ExploreScenes.committedByOffer(FAST),
+            NONE.with(READ, 1).with(REMOVE, 1)),
+        new Scene(
+            "a follower's commit and an election",
+            () -> ExploreScenes.committedByOffer(FAST),
+            NONE.with(READ, 1).with(CAMPAIGN, 1)));
   }
 
   /** Searches that take minutes to hours. */

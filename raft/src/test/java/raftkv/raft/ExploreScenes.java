@@ -73,10 +73,22 @@ final class ExploreScenes {
 
   /** The same after node 1 has stored an entry. Its appends and offers are under way. */
   static ExploreState offered(List<Integer> slow) {
+    return withDisks(offeringCluster(), slow);
+  }
+
+  /** The same once node 2 has committed that entry. All other messages were lost. */
+  static ExploreState committedByOffer(List<Integer> slow) {
+    TestCluster cluster = offeringCluster();
+    cluster.network.take(envelope -> envelope.to().value() == 2).forEach(cluster::deliver);
+    cluster.network.forgetFrom(0);
+    return withDisks(cluster, slow);
+  }
+
+  private static TestCluster offeringCluster() {
     TestCluster cluster = ledCluster(3);
     cluster.turn(cluster.node(1), core -> core.propose(TestFormat.bytes("offered")));
     cluster.turn(cluster.node(1), RaftNode::announceCommit);
-    return withDisks(cluster, slow);
+    return cluster;
   }
 
   /** A led cluster with that many voters, and blank nodes beside them that can be added. */
