@@ -84,6 +84,22 @@ class PartnerTest {
     assertThat(read.value()).isEqualTo("new");
   }
 
+  @Test
+  void readsSurviveAFollowerThatFailsBesideADiskThatIsKnownToHang() {
+    start(FormatLevel.NEWEST);
+    third.hang(Job.DISK);
+    write(leader, "k=old");
+    cluster.pass(1_500);
+
+    cluster.cutOff(partner);
+    leader.write("k=new");
+    cluster.pass(100);
+
+    ReadOf read = leader.read("k");
+    cluster.await(read);
+    assertThat(read.value()).isEqualTo("old");
+  }
+
   /** A member could still be rolled back to a release that acknowledges too little. */
   @Test
   void belowLevel6OnlyTheLeaderCommits() {

@@ -114,7 +114,8 @@ final class ForwardCodec {
               refused.getDetailsMap());
       case NOT_APPLIED_REASON_DISK_FULL ->
           refused.getName().equals(Refusal.Reason.STORE_FULL.name())
-              ? Refusal.storeFull()
+              ? new Refusal(
+                  Refusal.Reason.STORE_FULL, Refusal.Fate.NOT_APPLIED, refused.getDetail())
               : Refusal.diskFull(refused.getDetail());
       case NOT_APPLIED_REASON_LEVEL_TOO_LOW -> Refusal.levelTooLow();
       case NOT_APPLIED_REASON_NOT_READY, NOT_APPLIED_REASON_UNSPECIFIED, UNRECOGNIZED ->

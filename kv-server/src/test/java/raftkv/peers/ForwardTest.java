@@ -74,6 +74,7 @@ class ForwardTest {
             Refusal.diskFull(),
             Refusal.diskFull(2, "1.0 MB", "2.0 MB"),
             Refusal.storeFull(),
+            Refusal.quotaExceeded(),
             Refusal.tooManyLeases(1_024),
             Refusal.tooLarge(9, 8),
             Refusal.unknown(Refusal.Cause.LINK_LOST, true));

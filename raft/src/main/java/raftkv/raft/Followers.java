@@ -177,6 +177,16 @@ final class Followers {
     return progress == null ? node.abilities().mayLead() : progress.mayLead();
   }
 
+  /** Whether no voter responds that cannot be relied on for the next entry. */
+  boolean canAllRespondingVotersStore() {
+    for (Progress progress : voters) {
+      if (!progress.mayLead() && responds(progress)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   private long storedIndex(NodeId member) {
     Progress progress = followers.get(member);
     return progress == null ? node.stable().durableIndex() : progress.matchIndex();

@@ -553,16 +553,19 @@ final class Leader extends Role {
   }
 
   /**
-   * The offer for a follower that was sent the log up to that index, or 0 (safety rule 1.8). A
-   * silent follower gets none, because rounds would wait for it.
+   * The offer for a follower that was sent the log up to that index, or 0 (safety rule 1.8). If its
+   * holder fails, rounds wait until another voter has stored the entries. So no offer is made where
+   * either is already in doubt.
    */
   private long offerTo(Progress progress, long sentIndex) {
     long index = Math.min(node.stable().durableIndex(), sentIndex);
     boolean mayOffer =
         node.mayOffer()
             && index > node.commitIndex()
+            && followers.isPartner(progress, progress.identity())
             && followers.responds(progress)
-            && followers.isPartner(progress, progress.identity());
+            && !progress.isLinkLost
+            && followers.canAllRespondingVotersStore();
     return mayOffer ? index : 0;
   }
 

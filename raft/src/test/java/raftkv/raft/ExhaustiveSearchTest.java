@@ -68,7 +68,7 @@ class ExhaustiveSearchTest {
         new Scene(
             "read after a follower's commit",
             () -> ExploreScenes.committedByOffer(FAST),
-            NONE.with(READ, 1).with(CRASH, 1)));
+            NONE.with(READ, 1).with(CRASH, 1).with(HEARTBEAT, 1)));
   }
 
   /** Searches that take a minute or two each. They run in parallel, so the longest comes first. */
@@ -115,7 +115,7 @@ class ExhaustiveSearchTest {
         new Scene(
             "offer by a leader with a slow disk",
             () -> ExploreScenes.led(List.of(1)),
-            NONE.with(PROPOSE, 1).with(HEARTBEAT, 1).with(READ, 1)),
+            NONE.with(PROPOSE, 1).with(HEARTBEAT, 1).with(CRASH, 1)),
         new Scene(
             "read beside an offer and a crash",
             () -> ExploreScenes.offered(FAST),
@@ -131,7 +131,7 @@ class ExhaustiveSearchTest {
         new Scene(
             "a follower's commit and a wiped disk",
             () -> ExploreScenes.committedByOffer(FAST),
-            NONE.with(READ, 1).with(WIPE, 1).losing(2)),
+            NONE.with(READ, 1).with(HEARTBEAT, 1).with(WIPE, 1).losing(2)),
         new Scene(
             "a follower's commit and a removal",
             () -> ExploreScenes.committedByOffer(FAST),
@@ -139,7 +139,7 @@ class ExhaustiveSearchTest {
         new Scene(
             "a follower's commit and an election",
             () -> ExploreScenes.committedByOffer(FAST),
-            NONE.with(READ, 1).with(CAMPAIGN, 1)));
+            NONE.with(READ, 1).with(CAMPAIGN, 1).with(CRASH, 1)));
   }
 
   /** Searches that take minutes to hours. */
