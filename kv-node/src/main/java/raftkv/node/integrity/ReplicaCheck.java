@@ -173,14 +173,20 @@ public final class ReplicaCheck {
     return comparison.isConfirmed(index, hash);
   }
 
-  /** What a peer needs to tell whether this node's snapshot continues its log. */
+  /**
+   * What a peer needs to tell whether this node's snapshot continues its log. The sample is an
+   * entry that this log has dropped: the peer may have got the later ones from here, and can
+   * compare those by itself ({@link LogComparison}).
+   */
   public Lineage lineageFor(NodeId peer) {
-    long index =
+    long matchIndex =
         context.raft.view().peers().stream()
             .filter(each -> each.node().equals(peer))
             .mapToLong(NodeView.PeerView::matchIndex)
             .findAny()
             .orElse(0);
+    long dropped = Math.min(matchIndex, context.raft.logBase().index());
+    long index = ring.checksumAt(dropped) == 0 ? matchIndex : dropped;
     int checksum = ring.checksumAt(index);
     return new Lineage(LogReader.of(context.raft).landmarks(), checksum == 0 ? 0 : index, checksum);
   }
