@@ -19,6 +19,10 @@ import raftkv.simulation.trace.TraceEvent;
 final class RecoveryPhase {
   private static final long RETURN_NANOS = 40 * Timeline.SECOND;
 
+  /** A wiped node stores the whole log, and each of its small segments takes several fsyncs. */
+  private static final long RETURN_FSYNCS = 200;
+
+
   /**
    * Nodes compare their states at every 1,024th entry, or when there are no writes. With a high
    * latency, 1,024 writes take minutes.
@@ -68,7 +72,7 @@ final class RecoveryPhase {
     List<NodeId> all = world.nodes().stream().map(SimNode::id).toList();
     await(
         world,
-        RETURN_NANOS,
+        RETURN_NANOS + RETURN_FSYNCS * world.slowness().forceNanos(),
         "a member that came back does not count",
         () ->
             world.checker().haveApplied(all, index)

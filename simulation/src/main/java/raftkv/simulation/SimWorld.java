@@ -591,6 +591,10 @@ public final class SimWorld {
     return plan.tuning();
   }
 
+  Slowness slowness() {
+    return slowness;
+  }
+
   ValuePlan valuePlan() {
     return valuePlan;
   }
