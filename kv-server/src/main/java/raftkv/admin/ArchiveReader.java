@@ -190,7 +190,7 @@ final class ArchiveReader {
       return indexes
           + (last == null
               ? ", no write with a time after its base"
-              : ", newest write at " + RestorePoint.timeOf(last));
+              : ", newest write at " + RestorePoint.timeOf(last) + " or earlier");
     } catch (ArchiveException | StorageFailure unreadable) {
       return indexes + "; " + unreadable.getMessage();
     }

@@ -10,17 +10,18 @@ import raftkv.archive.FileName;
 import raftkv.units.Ages;
 
 /**
- * When the last write of a restored state was made. Only an archive's log has times, so for any
- * other source this is the time at which it was saved.
+ * The period in which the last write of a restored state was made. An entry has no time of its own.
+ * An archive's marks enclose it, usually within a second, but an outage of the archiver may lie
+ * between them. Of any other source, only the time at which it was saved is known.
  *
- * @param isExact false if the write may be any amount older
+ * @param earliestMillis 0 if the write may be any amount older
  */
-record LastWrite(long millis, boolean isExact) {
+record LastWrite(long earliestMillis, long latestMillis) {
   /** Goes by a backup's name, which survives a copy, or else by modification times. */
   static LastWrite noLaterThan(Path source) throws IOException {
     Instant named = FileName.timeOfBackup(String.valueOf(source.getFileName()));
     if (named != null) {
-      return new LastWrite(named.toEpochMilli(), false);
+      return new LastWrite(0, named.toEpochMilli());
     }
     long newest = 0;
     if (Files.isDirectory(source)) {
@@ -30,7 +31,7 @@ record LastWrite(long millis, boolean isExact) {
         }
       }
     }
-    return new LastWrite(newest == 0 ? modified(source) : newest, false);
+    return new LastWrite(0, newest == 0 ? modified(source) : newest);
   }
 
   private static long modified(Path file) throws IOException {
@@ -38,8 +39,15 @@ record LastWrite(long millis, boolean isExact) {
   }
 
   String describe(long nowMillis) {
-    String age = Ages.format(Duration.ofMillis(nowMillis - millis));
-    return ("the last restored write is from " + Instant.ofEpochMilli(millis))
-        + (isExact ? ", " + age + " ago" : " or earlier, at least " + age + " ago");
+    String start = "the last restored write is from ";
+    Instant latest = Instant.ofEpochMilli(latestMillis);
+    String least = Ages.format(Duration.ofMillis(nowMillis - latestMillis));
+    // Two members' clocks can put the marks out of order.
+    if (earliestMillis == 0 || earliestMillis > latestMillis) {
+      return start + latest + " or earlier, at least " + least + " ago";
+    }
+    String most = Ages.format(Duration.ofMillis(nowMillis - earliestMillis));
+    return (start + "between " + Instant.ofEpochMilli(earliestMillis) + " and " + latest)
+        + (", " + (least.equals(most) ? least : least + " to " + most) + " ago");
   }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Origin(String cluster, long endIndex, String state, LastWrite lastWrite) {
   private static final Pattern LINE =
-      Pattern.compile("(\\w+) (\\d{1,18}) (\\w+) (-?\\d{1,18}) (true|false)");
+      Pattern.compile("(\\w+) (\\d{1,18}) (\\w+) (-?\\d{1,18}) (-?\\d{1,18})");
 
   /** Called before the source's machine gets the new cluster's state. */
   static Origin of(RestoreSource source, Path path) throws IOException {
@@ -33,7 +33,7 @@ record Origin(String cluster, long endIndex, String state, LastWrite lastWrite) 
       return null;
     }
     LastWrite write =
-        new LastWrite(Long.parseLong(fields.group(4)), Boolean.parseBoolean(fields.group(5)));
+        new LastWrite(Long.parseLong(fields.group(4)), Long.parseLong(fields.group(5)));
     return new Origin(fields.group(1), Long.parseLong(fields.group(2)), fields.group(3), write);
   }
 
@@ -44,9 +44,9 @@ record Origin(String cluster, long endIndex, String state, LastWrite lastWrite) 
         + " "
         + state
         + " "
-        + lastWrite.millis()
+        + lastWrite.earliestMillis()
         + " "
-        + lastWrite.isExact();
+        + lastWrite.latestMillis();
   }
 
   /** Ignores the time, which changes when a file is copied. */

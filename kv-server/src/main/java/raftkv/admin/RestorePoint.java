@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -179,26 +180,42 @@ record RestorePoint(
     }
   }
 
-  /**
-   * The time of the target's write. At a base, the replay's first mark may be from the idle period
-   * after that write.
-   */
+  /** The target was written after the last mark of a lower index, and before the next mark. */
   LastWrite lastWrite(ArchiveReplay replay) throws IOException {
+    Mark below = markBelowTarget();
+    return new LastWrite(below == null ? 0 : below.timeMillis(), latestMillis(replay));
+  }
+
+  /** At a base, the replay's first mark may be from the idle period after the write. */
+  private long latestMillis(ArchiveReplay replay) throws IOException {
     Chain chain = chainFor(target);
     boolean isAtBase = target == chain.base().index();
     Mark previous = isAtBase ? markOfPreviousSegment() : null;
-    Mark reached = replay.markReached();
-    if (previous != null && previous.index() == target) {
-      return new LastWrite(previous.timeMillis(), true);
-    } else if (reached != null) {
-      return new LastWrite(reached.timeMillis(), reached.index() == target && !isAtBase);
+    Mark reached = previous != null && previous.index() == target ? previous : replay.markReached();
+    if (reached != null) {
+      return reached.timeMillis();
     }
-    return LastWrite.noLaterThan(
+    Path file =
         chain.segments().stream()
             .filter(segment -> !isAtBase && segment.lastIndex() >= target)
             .map(Segment::path)
             .findFirst()
-            .orElse(chain.base().path()));
+            .orElse(chain.base().path());
+    return LastWrite.noLaterThan(file).latestMillis();
+  }
+
+  /** Looks in the target's segment and the one before it, but downloads neither. */
+  private @Nullable Mark markBelowTarget() {
+    List<Segment> log = archive.log().stream().filter(each -> each.firstIndex() <= target).toList();
+    Mark below = null;
+    try {
+      for (int i = log.size() - 1; i >= Math.max(0, log.size() - 2) && below == null; i--) {
+        below = log.get(i).lastTimeMarkBefore(target);
+      }
+      return below;
+    } catch (IOException notNeeded) {
+      return null;
+    }
   }
 
   /** Just after a base, the last mark is in a segment that the replay has not read. */

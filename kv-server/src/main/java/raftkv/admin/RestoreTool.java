@@ -202,7 +202,7 @@ final class RestoreTool {
     ToolArguments.check(
         !options.hasSeveralMembers(),
         (change + " since this command succeeded, and all members must have the same data. To")
-            + (" restore anew, restore all members with another --cluster and "
+            + (" start over, restore all members with another --cluster and "
                 + RestoreRequest.REPLACE)
             + "; otherwise, just start the node");
     note(change + " since this command succeeded: replacing its result");

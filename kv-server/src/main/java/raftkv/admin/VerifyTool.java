@@ -157,7 +157,7 @@ record VerifyTool(
           ".",
           (last == null
                   ? "no write with a time follows the base"
-                  : "the newest write is from " + RestorePoint.timeOf(last))
+                  : "the newest write is from " + RestorePoint.timeOf(last) + " or earlier")
               + (", but --max-age needs one since " + oldestWrite.truncatedTo(ChronoUnit.SECONDS))
               + ": the archiver has stopped, or the newest files are missing");
     }

@@ -199,7 +199,9 @@ final class ArchiveRestoreTest extends ArchiveFixture {
 
     assertThat(restore().expect(USAGE).err())
         .contains(
-            "--from-cluster " + first + "  indexes 2 to 8, newest write at 2026-12-26T14:00:03Z\n",
+            "--from-cluster "
+                + first
+                + "  indexes 2 to 8, newest write at 2026-12-26T14:00:03Z or earlier\n",
             "--from-cluster " + second + "  indexes 1000000008 to 1000000009, newest write at");
     assertThat(directory).doesNotExist();
     ToolRun.of("extract", archive, "--prefix=").expect(USAGE);

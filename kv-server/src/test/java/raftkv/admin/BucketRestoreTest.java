@@ -73,7 +73,7 @@ final class BucketRestoreTest extends ArchiveFixture {
   @Test
   void aRestoreAndTheDrillReadOnlyTheNewestChain() {
     assertThat(restoreInto(directory).expect(CLEAN).err())
-        .contains("the last restored write is from " + old.now + ", 3 h ago");
+        .contains("is from between " + old.now.minusSeconds(1) + " and " + old.now + ", 3 h ago");
     assertThat(verify("--replay", "--max-age=4h").expect(CLEAN).out())
         .contains("lastTime=" + old.now);
 
@@ -83,7 +83,7 @@ final class BucketRestoreTest extends ArchiveFixture {
   @Test
   void aTimeIsSearchedFromTheNewestChain() {
     assertThat(restoreInto(directory, "--until", times.get(4)).expect(CLEAN).err())
-        .contains("the last restored write is from " + times.get(4) + ",")
+        .contains(" and " + times.get(4) + ", 3 h ago")
         .doesNotContain("warning");
 
     assertThat(bucket.downloads).noneMatch(name -> isBefore(name, 3));
@@ -177,7 +177,7 @@ final class BucketRestoreTest extends ArchiveFixture {
     List<String> objects = List.copyOf(bucket.objects.keySet());
     ToolRun same = restoreInto(directory, "--again");
     assertThat(same.cluster()).isEqualTo(rehearsal);
-    assertThat(same.err()).contains("changes nothing", "is from " + old.now);
+    assertThat(same.err()).contains("changes nothing", " and " + old.now);
     assertThat(bucket.objects.keySet()).containsExactlyElementsOf(objects);
 
     bucket.isDown = true;

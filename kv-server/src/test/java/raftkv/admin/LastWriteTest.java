@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,10 +40,27 @@ final class LastWriteTest extends ArchiveFixture {
     threeSegments();
     old.archiveBase(archive);
 
-    assertThat(lastWrite(archive)).isEqualTo("2026-12-26T14:00:03Z, 3 days ago");
-    assertThat(lastWrite(archive, "--until=6")).isEqualTo("2026-12-26T14:00:02Z, 3 days ago");
-    assertThat(lastWrite(archive, "--until=5"))
-        .isEqualTo("2026-12-26T14:00:02Z or earlier, at least 3 days ago");
+    assertThat(lastWrite(archive))
+        .isEqualTo("between 2026-12-26T14:00:02Z and 2026-12-26T14:00:03Z, 3 days ago");
+    assertThat(List.of(lastWrite(archive, "--until=5"), lastWrite(archive, "--until=6")))
+        .containsOnly("between 2026-12-26T14:00:01Z and 2026-12-26T14:00:02Z, 3 days ago");
+    assertThat(lastWrite(archive, "--until=4"))
+        .isEqualTo("2026-12-26T14:00:01Z or earlier, at least 3 days ago");
+  }
+
+  @Test
+  void aWriteThatTheArchiverFoundAfterAnOutageMayBeAsOldAsTheOutage() throws IOException {
+    threeSegments();
+    old.put("unseen", "x");
+    old.now = SAVED.minusSeconds(1);
+    old.archiveLog(archive);
+    String range = "between 2026-12-26T14:00:03Z and " + SAVED + ", 5 h to 3 days ago";
+
+    assertThat(lastWrite(archive)).isEqualTo(range);
+    assertThat(lastWriteIn(directory, archive, "--replace")).isEqualTo(range);
+    assertThat(lastWriteIn(directory, archive, "--replace")).as("repeated").isEqualTo(range);
+    old.archiveBase(archive);
+    assertThat(lastWrite(archive)).as("at a base").isEqualTo(range);
   }
 
   @Test

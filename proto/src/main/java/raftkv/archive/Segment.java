@@ -100,6 +100,18 @@ public record Segment(
     return read(block -> {});
   }
 
+  /** Checks the whole file, and returns its last mark that has a time, and a lower index. */
+  public @Nullable Mark lastTimeMarkBefore(long index) throws IOException {
+    @Nullable Mark[] last = {null};
+    read(
+        block -> {
+          if (block.mark().hasTime() && block.mark().index() < index) {
+            last[0] = block.mark();
+          }
+        });
+    return last[0];
+  }
+
   /** Reads only as far as the first mark that has a time, and at least this index. */
   @Nullable Mark firstTimeMark(long fromIndex) throws IOException {
     try (FileBytes file = FileBytes.open(path)) {
