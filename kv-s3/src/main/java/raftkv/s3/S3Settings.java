@@ -40,14 +40,15 @@ public final class S3Settings implements ObjectStore.Provider {
     HttpSettings.install();
     adoptDefaultRegion();
     Reasons reasons = new Reasons(Variables.SYSTEM);
-    boolean isCustom;
+    String endpoint;
     try {
-      isCustom = SdkClassLoader.call(S3Settings::hasCustomEndpoint);
+      endpoint = SdkClassLoader.call(S3Settings::customEndpoint);
     } catch (RuntimeException invalid) {
       throw new IOException("invalid AWS settings: " + reasons.of(invalid), invalid);
     }
     Retries retries = new Retries(System::nanoTime, reasons);
-    return new S3Store(() -> client(isCustom, retries, reasons), retries, reasons);
+    return new S3Store(
+        endpoint, () -> client(!endpoint.isEmpty(), retries, reasons), retries, reasons);
   }
 
   /** The CLI's variable for the region, which the SDK does not know. */
@@ -58,8 +59,10 @@ public final class S3Settings implements ObjectStore.Provider {
     }
   }
 
-  /** Asks a client that sends no request. Building it also checks the other settings. */
-  private static boolean hasCustomEndpoint() throws IOException {
+  /**
+   * Empty for AWS. Asks a client that sends no request. Building it also checks the other settings.
+   */
+  private static String customEndpoint() throws IOException {
     Optional<URI> endpoint;
     try (S3Client unused =
         S3Client.builder()
@@ -75,7 +78,7 @@ public final class S3Settings implements ObjectStore.Provider {
     if (endpoint.filter(url -> !url.toString().matches(ENDPOINT)).isPresent()) {
       throw new IOException(INVALID_ENDPOINT);
     }
-    return endpoint.isPresent();
+    return endpoint.map(url -> url.toString().replaceFirst("/$", "")).orElse("");
   }
 
   /** Many compatible servers reject the SDK's newer checksums, which come in chunked trailers. */

@@ -31,6 +31,7 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
+import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
@@ -56,6 +57,7 @@ final class S3Store implements ObjectStore {
   /** Cleaning up must not wait out an outage too. */
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
+  private final String endpoint;
   private final Supplier<S3Client> clients;
   private final Retries retries;
   private final Reasons reasons;
@@ -65,7 +67,8 @@ final class S3Store implements ObjectStore {
     T make(S3Client s3) throws IOException;
   }
 
-  S3Store(Supplier<S3Client> clients, Retries retries, Reasons reasons) {
+  S3Store(String endpoint, Supplier<S3Client> clients, Retries retries, Reasons reasons) {
+    this.endpoint = endpoint;
     this.clients = clients;
     this.retries = retries;
     this.reasons = reasons;
@@ -88,6 +91,11 @@ final class S3Store implements ObjectStore {
         | IllegalStateException failed) {
       throw new IOException("cannot " + verb + " " + url + ": " + reasons.of(failed), failed);
     }
+  }
+
+  @Override
+  public String endpoint() {
+    return endpoint;
   }
 
   @Override
@@ -311,7 +319,7 @@ final class S3Store implements ObjectStore {
         s3 -> {
           try {
             return matches(s3, object, tagOf(s3, object), sums);
-          } catch (NoSuchKeyException absent) {
+          } catch (NoSuchKeyException | InvalidObjectStateException absentOrCold) {
             return false;
           }
         });

@@ -402,6 +402,7 @@ final class Downloads implements AutoCloseable {
       @Override
       public Map<FileName, Long> list(Set<String> suspects) {
         Holdings holdings = new Holdings();
+        Holdings cold = new Holdings();
         Map<FileName, Long> sizes = new HashMap<>();
         Copy.this.list(
             root.child(id),
@@ -411,10 +412,14 @@ final class Downloads implements AutoCloseable {
               if (name != null && suspects.contains(item.name())) {
                 sizes.put(name, item.sizeBytes());
               } else if (name != null) {
-                holdings.add(name, item.sizeBytes());
+                (item.isCold() ? cold : holdings).add(name, item.sizeBytes());
               }
               return true;
             });
+        // The archiver uploads the entries of a cold segment again, perhaps under other names.
+        Map<FileName, Long> needed = cold.sizes();
+        needed.keySet().removeIf(name -> !name.isBase() && holdings.hasLogOf(name));
+        needed.forEach(holdings::add);
         sizes.putAll(holdings.sizes());
         return sizes;
       }

@@ -24,6 +24,9 @@ public record FileName(boolean isBase, long firstIndex, long lastIndex) {
   /** The directory, beside an archive's files, in which restores record their indexes. */
   public static final String RESTORES = "restores";
 
+  /** Starts the name of a file in which the archiver notes a bucket that has another history. */
+  public static final String REFUSED = "refused-";
+
   static final String LOCK = "lock";
   static final String UNFINISHED = ".part";
 

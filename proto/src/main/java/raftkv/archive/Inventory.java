@@ -104,6 +104,7 @@ final class Inventory {
       String name = String.valueOf(file.getFileName());
       if (!name.equals(FileName.LOCK)
           && !name.equals(FileName.RESTORES)
+          && !name.startsWith(FileName.REFUSED)
           && !FileName.isClusterId(name)
           && !OperatingSystem.isClutter(name)
           && !name.endsWith(FileName.UNFINISHED)) {

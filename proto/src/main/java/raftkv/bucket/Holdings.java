@@ -114,6 +114,11 @@ public final class Holdings {
     return end;
   }
 
+  /** Whether the log has all entries of a segment, in any number of others. */
+  public boolean hasLogOf(FileName segment) {
+    return endOfLogAfter(segment.firstIndex() - 1) >= segment.lastIndex();
+  }
+
   /** The last index that can be restored; 0 without a base. */
   public synchronized long endIndex() {
     return bases.isEmpty() ? 0 : endOfLogAfter(bases.lastKey());

@@ -68,7 +68,7 @@ public interface ObjectStore {
     put(object, file);
   }
 
-  /** Whether the object exists, and has the file's checksum. */
+  /** Whether the object is known to have the file's checksum. A cold one may not reveal it. */
   boolean holds(BucketUrl object, Path file) throws IOException;
 
   /**
@@ -81,6 +81,11 @@ public interface ObjectStore {
 
   /** Succeeds also if there is no such object. */
   void delete(BucketUrl object) throws IOException;
+
+  /** The URL of the server, which a {@link BucketUrl} does not name; empty for AWS. */
+  default String endpoint() {
+    return "";
+  }
 
   /** Sets who is told, now and then, why a call is being retried. */
   default void reportRetries(Consumer<String> notes) {}

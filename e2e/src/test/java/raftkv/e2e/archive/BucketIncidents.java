@@ -92,6 +92,8 @@ final class BucketIncidents {
       require(site.bucket.objects.equals(before), "copy: it mixes two histories");
       require(logSince(logStart).contains("a new prefix"), "copy: no advice for another history");
     }
+    boolean hasRefused = logSince(logStart).contains("has another history");
+    site.run(random.nextInt(2) * ModelMembers.HISTORY * SECOND, 1);
     site.restart();
     site.idle(2 * MINUTE);
     oracle.checkInvariant();
@@ -99,7 +101,7 @@ final class BucketIncidents {
       require(site.status.lag().toMillis() > MINUTE, "status: no warning of another history");
       followAdvice();
     } else {
-      require(!isComparable(abandonedEnd), "copy: it mixes two histories after a restart");
+      require(!hasRefused, "copy: it mixes two histories after a restart");
       require(startsAfter(abandonedEnd, before.keySet()), "copy: it continues another history");
     }
   }
@@ -136,6 +138,7 @@ final class BucketIncidents {
     } else {
       site.bucket.url = ModelBucket.URL.parent().child("prod-" + site.now);
       site.restart();
+      site.status.retireArchiver();
     }
   }
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import raftkv.archive.FileName;
@@ -34,6 +35,11 @@ final class ModelBucket implements ObjectStore {
   BucketUrl url = URL;
 
   Supplier<Fault> faults = () -> Fault.NONE;
+
+  /** Runs before an upload takes effect. It may let time pass, and report parts. */
+  Consumer<LongConsumer> transfer = parts -> {};
+
+  String endpoint = "";
   Runnable afterDeletion = () -> {};
   boolean allowsDeletion = true;
   boolean allowsWrites = true;
@@ -94,7 +100,12 @@ final class ModelBucket implements ObjectStore {
 
   @Override
   public void put(BucketUrl object, byte[] bytes) throws IOException {
+    upload(object, bytes, sent -> {});
+  }
+
+  private void upload(BucketUrl object, byte[] bytes, LongConsumer progress) throws IOException {
     uploads++;
+    transfer.accept(progress);
     request(
         allowsWrites,
         () -> {
@@ -106,6 +117,16 @@ final class ModelBucket implements ObjectStore {
   @Override
   public void put(BucketUrl object, Path file) throws IOException {
     put(object, Files.readAllBytes(file));
+  }
+
+  @Override
+  public void put(BucketUrl object, Path file, LongConsumer progress) throws IOException {
+    upload(object, Files.readAllBytes(file), progress);
+  }
+
+  @Override
+  public String endpoint() {
+    return endpoint;
   }
 
   @Override

@@ -35,6 +35,11 @@ final class ModelStatus {
     tracker.resume(known, unsaved -> {});
   }
 
+  /** What {@code kv-cli backup-alerts --retire-archiver} does. */
+  void retireArchiver() {
+    tracker.archived(0, BackupStatus.Range.UNKNOWN);
+  }
+
   Duration lag() {
     poll();
     Duration lag = tracker.status().copyLag(site.now, site.cluster.lastIndex());

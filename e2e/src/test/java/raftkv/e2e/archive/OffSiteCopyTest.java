@@ -11,15 +11,20 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
 
@@ -273,6 +278,138 @@ class OffSiteCopyTest {
     requireCurrentCopy();
   }
 
+  /** The cluster forgets its last writes, and gets a new archive. Returns the bucket's objects. */
+  private Map<String, byte[]> rollBack(int writes) throws IOException {
+    loseTheDirectory();
+    site.cluster = site.cluster.twinUntil(site.cluster.lastIndex() - writes);
+    site.status.restart();
+    return new TreeMap<>(site.bucket.objects);
+  }
+
+  private void moveToColdStorage(String prefix) {
+    site.bucket.objects.keySet().stream()
+        .filter(key -> key.contains("/" + prefix))
+        .forEach(site.bucket.cold::add);
+  }
+
+  @Test
+  void anotherHistoryStaysRefusedAfterARestartWhenNobodyHasItsIndexesAnyMore() throws IOException {
+    site.run(10_000, 1);
+    site.idle(MINUTE);
+    Map<String, byte[]> abandoned = rollBack(3);
+    site.run(10_000, 1);
+    site.startArchiver();
+    site.run(2L * ModelMembers.HISTORY * 1_000, 1);
+    assertThat(log()).contains("has another history");
+    site.log.reset();
+
+    site.restart();
+    site.idle(2 * MINUTE);
+
+    assertThat(site.bucket.objects).isEqualTo(abandoned);
+    assertThat(log()).contains("has another history");
+
+    site.bucket.objects.clear();
+    requireCurrentCopy();
+    site.restart();
+    site.run(5_000, 1);
+    requireCurrentCopy();
+    assertThat(site.archive).isDirectoryNotContaining("glob:**/refused-*");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "log-"})
+  void anotherHistoryInColdStorageIsRefused(String coldPrefix) throws IOException {
+    site.run(10_000, 1);
+    site.idle(MINUTE);
+    moveToColdStorage(coldPrefix);
+    Map<String, byte[]> abandoned = rollBack(10);
+    site.run(2_000, 1);
+
+    site.startArchiver();
+    site.idle(MINUTE);
+    site.run(20_000, 1);
+    site.idle(MINUTE);
+
+    assertThat(site.bucket.objects).isEqualTo(abandoned);
+    assertThat(site.status.promisedIndex()).isZero();
+    assertThat(log()).contains("has another history");
+  }
+
+  @Test
+  void aColdBaseThatTheDirectoryHasIsUploadedAgainAfterARestart() {
+    days(2);
+    moveToColdStorage("");
+
+    site.restart();
+
+    requireCurrentCopy();
+    assertThat(log()).doesNotContain("WARN");
+  }
+
+  @Test
+  void aColdEndThatCannotBeComparedIsFollowedByANewBaseAtTheNextWrite() {
+    site.run(10_000, 1);
+    site.idle(MINUTE);
+    moveToColdStorage("");
+    site.restart();
+    site.idle(MINUTE);
+    assertThat(site.bucket.cold).isEqualTo(site.bucket.objects.keySet());
+
+    site.run(2_000, 1);
+
+    requireCurrentCopy();
+    assertThat(log()).contains("could not be compared with the cluster's history");
+  }
+
+  @Test
+  void aColdEndIsNotPromisedUntilItIsUploadedAgain() {
+    site.mergeFiles = 300;
+    site.restart();
+    site.bucket.allowsWrites = false;
+    site.run(25_000, 1);
+    site.bucket.allowsWrites = true;
+    site.idle(MINUTE);
+    site.bucket.allowsWrites = false;
+    moveToColdStorage("log-");
+    site.idle(MINUTE);
+    assertThat(site.status.promisedIndex()).isZero();
+
+    site.bucket.allowsWrites = true;
+
+    requireCurrentCopy();
+    assertThat(log()).doesNotContain("could not be compared");
+  }
+
+  @Test
+  void aRestoreReadsTheObjectsThatHaveReplacedALongerColdOne() {
+    site.run(25_000, 1);
+    site.idle(MINUTE);
+    long first = site.cluster.firstIndex() + 1;
+    String longer = keyOf(FileName.ofSegment(first, site.cluster.lastIndex()));
+    site.bucket.objects.put(longer, new byte[1]);
+    site.bucket.cold.add(longer);
+
+    requireCurrentCopy();
+  }
+
+  @Test
+  void theSameUrlOnAnotherServerDoesNotEndTheWarningOfAFailingCopy() {
+    site.bucket.allowsWrites = false;
+    site.run(5_000, 1);
+    site.idle(2 * MINUTE);
+
+    site.bucket.endpoint = "https://other.test";
+    site.bucket.allowsWrites = true;
+    site.restart();
+    site.idle(2 * MINUTE);
+    assertThat(site.status.lag().toMillis()).isGreaterThan(2 * MINUTE);
+
+    site.status.retireArchiver();
+    site.status.restart();
+    requireCurrentCopy();
+  }
+
   @Test
   void chainsThatArePrunedDuringAnOutageAreReportedAsMissing() {
     days(1);
@@ -389,6 +526,77 @@ class OffSiteCopyTest {
     assertThat(log())
         .contains("the restored cluster lacks indexes " + (end + 1) + " to " + (end + 5))
         .doesNotContain("not known to have");
+  }
+
+  /** Restores a bucket that lacks a minute of writes. Returns after the next failed upload. */
+  private void restoreWithABacklog() {
+    site.idle(MINUTE);
+    long end = site.cluster.lastIndex();
+    site.bucket.allowsWrites = false;
+    site.run(MINUTE, 1);
+    site.idle(MINUTE);
+    long start = oracle.restoreFromBucket(directory.resolve("first"), end);
+    site.cluster = site.cluster.twinUntil(end).restored(start, oracle.restoredId());
+    while (!log().contains("completing the off-site copy")) {
+      site.run(1, 0);
+    }
+  }
+
+  /** Gives each upload a number of parts that take 25 seconds. The last part is not reported. */
+  private void slowDownUploads(int parts) {
+    site.bucket.transfer =
+        progress -> {
+          for (int part = 1; part <= parts && site.succeeded == 0; part++) {
+            site.followFor(25_000);
+            if (part < parts) {
+              progress.accept(1);
+            }
+          }
+        };
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4})
+  void aBacklogThatUploadsSlowlyIsCompletedAfterARestore(int parts) {
+    ModelCluster old = site.cluster;
+    restoreWithABacklog();
+    site.bucket.allowsWrites = true;
+    slowDownUploads(parts);
+
+    site.run(20 * MINUTE, 0);
+
+    assertThat(site.succeeded).isOne();
+    assertThat(site.bucket.endOf(old.id())).isEqualTo(old.lastIndex());
+  }
+
+  @Test
+  void partsThatAreSentAgainAndAgainDoNotHoldUpARestoredCluster() {
+    restoreWithABacklog();
+    site.bucket.transfer = progress -> progress.accept(1);
+
+    site.idle(2 * MINUTE);
+
+    assertThat(site.succeeded).isOne();
+  }
+
+  @Test
+  void anUploadThatIsBeingRetriedHoldsUpARestoredClusterForOnlyAMinute() {
+    site.run(5_000, 1);
+    site.idle(MINUTE);
+    String segment = keyOf(objects().get(1));
+    restore("1000000000");
+    site.bucket.expire(segment);
+    List<Integer> successors = new ArrayList<>();
+    site.bucket.transfer =
+        progress -> {
+          site.bucket.transfer = next -> {};
+          site.followFor(65_000);
+          successors.add(site.succeeded);
+        };
+
+    site.idle(MINUTE);
+
+    assertThat(successors).as("while the first upload is in flight").containsExactly(1);
   }
 
   @Test

@@ -79,9 +79,14 @@ class PlantedArchiveBugsTest {
         "invariant:"),
     TRUSTS_THE_NAMES_IN_THE_BUCKET(
         BACKUP + "BucketSurvey.java",
-        "history.compare(directory, object, all.keySet(), local.run())",
+        "history.compare(directory, object, objects, local.run())",
         "Verdict.SAME",
         "invariant:"),
+    FORGETS_A_REFUSAL_AT_A_RESTART(
+        BACKUP + "BucketHistory.java",
+        "Files.exists(refusalPath(directory))",
+        "different != null",
+        "copy: it mixes two histories after a restart"),
     LISTS_THE_BUCKET_ONLY_ONCE_AN_HOUR(
         BACKUP + "BucketSurvey.java",
         "Listing found = list(directory, local);",

@@ -74,6 +74,7 @@ public final class ArchiveUpkeep implements Runnable {
   private @Nullable Long passDueNanos;
   private volatile boolean woken;
   private volatile long baseBytes;
+  private volatile long baseAfterIndex;
   private volatile Coverage coverage = Coverage.NONE;
   private volatile boolean needsSpace;
 
@@ -121,6 +122,11 @@ public final class ArchiveUpkeep implements Runnable {
   /** The first pass waits for this. */
   void wake() {
     woken = true;
+  }
+
+  /** Has a base taken as soon as the log is beyond an index, unless the archive has such a base. */
+  void requestBaseAfter(long index) {
+    baseAfterIndex = index;
   }
 
   /** Has the next pass delete replaced files without the usual delay. */
@@ -265,8 +271,11 @@ public final class ArchiveUpkeep implements Runnable {
       return true;
     }
     Base newest = chains.get(chains.size() - 1).base();
+    long index = durableIndex.getAsLong();
+    long after = baseAfterIndex;
     boolean needed =
-        durableIndex.getAsLong() > newest.index() && isOlder(newest.path(), settings.baseEvery());
+        (index > newest.index() && isOlder(newest.path(), settings.baseEvery()))
+            || (index > after && newest.index() <= after);
     if (!needed) {
       basePause = Duration.ZERO;
     }

@@ -34,7 +34,9 @@ public final class BackupAlertsCommand implements Subcommand {
 
   @Option(
       names = "--retire-archiver",
-      description = "Stop expecting 'backup --follow', until it runs again. Stop it first.")
+      description =
+          "Stop expecting 'backup --follow' and its off-site copies. An archiver that is running"
+              + " registers again, with the copy that it makes now.")
   private boolean retiresArchiver;
 
   @Override

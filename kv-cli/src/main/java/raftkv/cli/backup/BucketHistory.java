@@ -1,12 +1,22 @@
 package raftkv.cli.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.function.Predicate.not;
+import static java.util.stream.Collectors.toSet;
+
 import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
@@ -25,6 +35,7 @@ import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
 import raftkv.cli.backup.HistoryCheck.Verdict;
 import raftkv.client.KvException;
+import raftkv.os.OperatingSystem;
 import raftkv.proto.kv.v1.FollowLogResponse;
 
 /**
@@ -33,7 +44,12 @@ import raftkv.proto.kv.v1.FollowLogResponse;
  *
  * <p>The object's last state hash, or else its last entries, are compared with the local archive.
  * If that does not have the index, a member is asked. If the member no longer has it either, an
- * earlier object that the archive overlaps can still show a difference.
+ * earlier object that the archive overlaps can still show a difference. Of an object in cold
+ * storage, only the checksum and the index can be compared.
+ *
+ * <p>A difference cannot always be found a second time, because the members and the archive drop
+ * old indexes. So a refusal is saved in the archive's directory. It holds while the bucket has the
+ * object that differed, and after that until the bucket is empty or proven.
  */
 final class BucketHistory {
   private static final Duration MEMBER_TIMEOUT = Duration.ofSeconds(10);
@@ -41,7 +57,10 @@ final class BucketHistory {
   /** A pass of the survey examines up to two objects, and one earlier object for each. */
   private static final int MAX_ENDS = 4;
 
+  private static final int MAX_REFUSAL_BYTES = 100;
+
   private final ArchiveWriter writer;
+  private final CopyTarget target;
   private final ObjectStore store;
   private final ArchiveUpkeep upkeep;
   private final Supplier<Archiver.@Nullable Source> members;
@@ -52,7 +71,21 @@ final class BucketHistory {
   /** The last object that differed. That stays true when the evidence is pruned. */
   private @Nullable FileName different;
 
+  /** The last cold object that matched no local file, so that no pass reads that file again. */
+  private @Nullable FileName coldMismatch;
+
   private volatile boolean isClusterGone;
+
+  /** The cluster's objects. */
+  record Listed(Set<FileName> readable, Set<FileName> cold) {
+    static Listed of(Set<FileName> held, Set<FileName> cold) {
+      return new Listed(held.stream().filter(not(cold::contains)).collect(toSet()), cold);
+    }
+
+    boolean contains(FileName object) {
+      return readable.contains(object) || cold.contains(object);
+    }
+  }
 
   /** An object fails its checksums. */
   static final class DamagedObjectException extends IOException {
@@ -73,11 +106,12 @@ final class BucketHistory {
   /** The supplier returns null until a member has continued the local archive. */
   BucketHistory(
       ArchiveWriter writer,
-      ObjectStore store,
+      CopyTarget target,
       ArchiveUpkeep upkeep,
       Supplier<Archiver.@Nullable Source> members) {
     this.writer = writer;
-    this.store = store;
+    this.target = target;
+    this.store = target.store();
     this.upkeep = upkeep;
     this.members = members;
   }
@@ -95,38 +129,77 @@ final class BucketHistory {
   /**
    * Examines one object.
    *
-   * @param all the cluster's objects
    * @return null if a member is needed, and none has responded yet
    * @throws IOException if the bucket or the member that is needed does not respond
    */
-  @Nullable Verdict compare(
-      BucketUrl directory, FileName object, Set<FileName> all, Archive archive)
+  @Nullable Verdict compare(BucketUrl directory, FileName object, Listed listed, Archive archive)
       throws IOException, InterruptedException {
-    if (different != null && all.contains(different)) {
-      return Verdict.DIFFERENT;
+    boolean wasRefused = Files.exists(refusalPath(directory));
+    FileName known = different == null && wasRefused ? readRefusal(directory) : different;
+    if (known != null && listed.contains(known)) {
+      return refuse(directory, known);
     }
-    ends.keySet().retainAll(all);
-    Verdict verdict = withArchive(directory, object, archive);
+    ends.keySet().retainAll(listed.readable);
+    boolean isCold = listed.cold.contains(object);
+    Verdict verdict =
+        isCold ? byChecksum(directory, object) : withArchive(directory, object, archive);
     if (verdict == Verdict.UNKNOWN && !isClusterGone) {
       Archiver.Source member = members.get();
       if (member == null) {
         return null;
       }
-      verdict = withMember(member, directory, endOf(directory, object));
+      Block onlyIndex = new Block(ByteString.EMPTY, new Mark(object.lastIndex(), "", 0));
+      verdict = withMember(member, directory, isCold ? onlyIndex : endOf(directory, object));
     }
-    FileName earlier = verdict == Verdict.UNKNOWN ? lastOverlap(all, archive) : null;
+    FileName earlier = verdict == Verdict.UNKNOWN ? lastOverlap(listed.readable, archive) : null;
     if (earlier != null && withArchive(directory, earlier, archive) == Verdict.DIFFERENT) {
-      different = earlier;
-      return Verdict.DIFFERENT;
+      return refuse(directory, earlier);
     }
-    different = verdict == Verdict.DIFFERENT ? object : null;
-    return verdict;
+    boolean isRefused = verdict == Verdict.DIFFERENT || (verdict == Verdict.UNKNOWN && wasRefused);
+    return isRefused ? refuse(directory, object) : verdict;
   }
 
   /** The bucket is proven, so a later object with a name that was examined is another one. */
-  void forget() {
+  void forget(BucketUrl directory) throws IOException {
     ends.clear();
     different = null;
+    coldMismatch = null;
+    Files.deleteIfExists(refusalPath(directory));
+  }
+
+  private Path refusalPath(BucketUrl directory) {
+    String id = HexFormat.of().toHexDigits(target.idOf(directory));
+    return writer.directory().resolve(FileName.REFUSED + id);
+  }
+
+  /** Returns null if the file is damaged. Its existence still counts. */
+  private @Nullable FileName readRefusal(BucketUrl directory) throws IOException {
+    try (InputStream in = Files.newInputStream(refusalPath(directory))) {
+      return FileName.parse(new String(in.readNBytes(MAX_REFUSAL_BYTES), UTF_8).strip());
+    }
+  }
+
+  /** If the file cannot be written, the pass fails, and the next one tries again. */
+  private Verdict refuse(BucketUrl directory, FileName object) throws IOException {
+    different = object;
+    Path file = refusalPath(directory);
+    if (!Files.exists(file) || !object.equals(readRefusal(directory))) {
+      Files.writeString(file, object + "\n", CREATE, TRUNCATE_EXISTING, WRITE, SYNC);
+      OperatingSystem.syncDirectory(writer.directory());
+    }
+    return Verdict.DIFFERENT;
+  }
+
+  /** Other bytes prove no difference, since the same entries can be in other blocks. */
+  private Verdict byChecksum(BucketUrl directory, FileName object) throws IOException {
+    Path file = object.in(writer.directory());
+    if (object.equals(coldMismatch) || !Files.exists(file)) {
+      return Verdict.UNKNOWN;
+    } else if (store.holds(directory.child(object), file)) {
+      return Verdict.SAME;
+    }
+    coldMismatch = object;
+    return Verdict.UNKNOWN;
   }
 
   private static @Nullable FileName lastOverlap(Set<FileName> objects, Archive archive) {

@@ -30,6 +30,9 @@ import raftkv.cli.backup.HistoryCheck.Verdict;
  *   different        nothing                                      0
  * </pre>
  *
+ * <p>An object in cold storage restores nothing, but it belongs to a history all the same. So it is
+ * examined too, if it goes beyond all readable ones.
+ *
  * <p>A result expires after {@link #VALIDITY}, so nothing is added or reported on the strength of
  * an old listing. One thread runs the passes; the other methods can be called from any.
  */
@@ -83,6 +86,7 @@ final class BucketSurvey {
   private final class Listing implements ObjectStore.Visitor {
     final long startNanos = clock.nanos();
     final Holdings holdings = new Holdings();
+    final Holdings cold = new Holdings();
     final Set<FileName> stillDamaged = new HashSet<>();
 
     /** The cold bases after the last readable one. A restore would choose the last of them. */
@@ -93,7 +97,11 @@ final class BucketSurvey {
       FileName name = FileName.parse(item.name());
       if (name == null) {
         return true;
-      } else if (damaged.contains(name)) {
+      }
+      if (item.isCold()) {
+        cold.add(name, item.sizeBytes());
+      }
+      if (damaged.contains(name)) {
         stillDamaged.add(name);
       } else if (name.isBase() && item.isCold()) {
         coldBases.put(name, item.sizeBytes());
@@ -107,13 +115,23 @@ final class BucketSurvey {
       return true;
     }
 
-    /** 0 if a restore would refuse, because its base is cold or the log continues after a hole. */
+    /** 0 if a restore would refuse, because its base or end is cold, or the log has a hole. */
     long endIndex() {
       long base = holdings.newestBaseIndex();
       long end = holdings.endIndex();
-      boolean isCold = coldBases.keySet().stream().anyMatch(cold -> cold.lastIndex() > base);
+      boolean isCold =
+          coldBases.keySet().stream().anyMatch(name -> name.lastIndex() > base)
+              || newestColdAfter(end) != null;
       boolean hasHole = holdings.startOfLogAfter(Long.MAX_VALUE - 1) > end;
       return isCold || hasHole ? 0 : end;
+    }
+
+    /** Of a base and a segment that end together, the base: the directory keeps that unchanged. */
+    @Nullable FileName newestColdAfter(long index) {
+      return cold.sizes().keySet().stream()
+          .filter(name -> name.lastIndex() > index)
+          .max(Comparator.comparingLong(FileName::lastIndex).thenComparing(FileName::isBase))
+          .orElse(null);
     }
   }
 
@@ -144,6 +162,11 @@ final class BucketSurvey {
 
   private @Nullable Verdict verdictOf(Result last) {
     return clock.nanos() - last.listing.startNanos <= VALIDITY.toNanos() ? last.verdict : null;
+  }
+
+  /** The index at which the history is different or unknown. */
+  long examinedIndex() {
+    return result.index;
   }
 
   boolean mayAdd(FileName name) {
@@ -181,8 +204,8 @@ final class BucketSurvey {
           HISTORY,
           ("nothing is copied: " + directory + " has another history of this cluster, up")
               + (" to index " + next.index + ". A restore from there returns that history.")
-              + " If the cluster was rolled back or cloned, give --copy-to a new prefix, or move"
-              + " those objects away");
+              + " If the cluster was rolled back or cloned, move those objects away, or give"
+              + " --copy-to a new prefix and run 'kv-cli backup-alerts --retire-archiver'");
     } else if (next.verdict != null && log.clear(HISTORY)) {
       log.info(directory + " no longer has another history");
     }
@@ -201,6 +224,7 @@ final class BucketSurvey {
       from = Math.min(from, firstIndexOf(local.run()));
     } else {
       found.holdings.addLogBefore(from, known);
+      found.cold.addLogBefore(from, result.listing.cold);
     }
     store.list(directory, "log-", FileName.ofSegment(from, 0).toString(), found);
     fullNanos = isFull ? Long.valueOf(found.startNanos) : fullNanos;
@@ -223,12 +247,19 @@ final class BucketSurvey {
     Map<FileName, Long> chain = new HashMap<>(all);
     // A segment that ends at the base belongs to the chain before, which may be in cold storage.
     chain.keySet().removeIf(name -> name.lastIndex() < (name.isBase() ? base : base + 1));
+    Map<FileName, Long> cold = listed.cold.sizes();
+    long readableEnd = chain.keySet().stream().mapToLong(FileName::lastIndex).max().orElse(0);
+    FileName coldEnd = listed.newestColdAfter(readableEnd);
+    if (coldEnd != null) {
+      chain.put(coldEnd, cold.getOrDefault(coldEnd, 0L));
+    }
     proven.keySet().retainAll(chain.keySet());
     chain.entrySet().removeAll(proven.entrySet());
+    BucketHistory.Listed objects = BucketHistory.Listed.of(all.keySet(), cold.keySet());
     Verdict verdict = Verdict.SAME;
     long index = 0;
     for (FileName object : newestOf(chain.keySet(), listed.holdings.endIndex())) {
-      Verdict its = history.compare(directory, object, all.keySet(), local.run());
+      Verdict its = history.compare(directory, object, objects, local.run());
       if (its == null || its == Verdict.DIFFERENT) {
         return new Result(listed, its, object.lastIndex());
       } else if (its == Verdict.UNKNOWN) {
@@ -238,7 +269,7 @@ final class BucketSurvey {
     }
     if (verdict == Verdict.SAME) {
       proven.putAll(chain);
-      history.forget();
+      history.forget(directory);
     }
     return new Result(listed, verdict, index);
   }

@@ -19,7 +19,6 @@ final class CopyLane {
   private final Thread thread;
   private long dueNanos;
   private volatile boolean isWoken = true;
-  private volatile boolean isFailing;
   private volatile boolean isLastPassDue;
   private volatile boolean isStopped;
 
@@ -46,11 +45,6 @@ final class CopyLane {
   /** Makes the next pass due now. */
   void wake() {
     isWoken = true;
-  }
-
-  /** Whether the last pass that began has failed. */
-  boolean isFailing() {
-    return isFailing;
   }
 
   void stop() {
@@ -94,13 +88,11 @@ final class CopyLane {
     try {
       Duration pause = pass.run();
       dueNanos = startNanos + (pause == null ? WAIT_PAUSE : pause).toNanos();
-      isFailing = isFailing && pause == null;
-      if (!isFailing && log.clear(name)) {
+      if (pause != null && log.clear(name)) {
         log.info(activity + " works again");
       }
     } catch (IOException | RuntimeException failed) {
       dueNanos = startNanos + FAILURE_PAUSE.toNanos();
-      isFailing = true;
       if (!isStopped) {
         log.warn(name, "the off-site copy is behind, will retry: " + FileError.describe(failed));
       }

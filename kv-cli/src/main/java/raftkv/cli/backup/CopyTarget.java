@@ -18,7 +18,13 @@ import raftkv.cli.common.RootCommand;
 public record CopyTarget(BucketUrl url, ObjectStore store) {
   /** Tells this copy from another archiver's in the cluster's status, without showing the URL. */
   long id() {
-    return UUID.nameUUIDFromBytes(url.toString().getBytes(UTF_8)).getMostSignificantBits();
+    return idOf(url);
+  }
+
+  /** The same URL on another server is another place. */
+  long idOf(BucketUrl place) {
+    byte[] name = (store.endpoint() + " " + place).getBytes(UTF_8);
+    return UUID.nameUUIDFromBytes(name).getMostSignificantBits();
   }
 
   BucketUrl directoryOf(String clusterId) {

@@ -15,6 +15,7 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
@@ -34,8 +35,8 @@ import raftkv.cli.backup.HistoryCheck.Verdict;
  * <p>It has three threads, so that a base holds up neither the log nor the status. The first runs
  * the {@link BucketSurvey}, without whose consent the others do nothing. The second joins the
  * segments of the last ten seconds into an object. The third compares the directory with what the
- * bucket holds, uploads what is missing, and deletes. Nothing is kept on disk, so a kill needs no
- * repair.
+ * bucket holds, uploads what is missing, and deletes. No progress is kept on disk, so a kill needs
+ * no repair.
  *
  * <p>An object is deleted for one of two reasons, and never because a local file is missing:
  *
@@ -57,7 +58,7 @@ public final class OffSiteCopy {
   /** A bucket may forbid deletions for good, so a refused one is retried only this often. */
   private static final Duration DELETE_PAUSE = Duration.ofHours(1);
 
-  /** How long a restored cluster waits for a bucket that does not take the old archive's rest. */
+  /** How long a restored cluster waits for the bucket to take another object or part. */
   private static final Duration FINISH_TIMEOUT = Duration.ofMinutes(1);
 
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
@@ -95,8 +96,11 @@ public final class OffSiteCopy {
   private volatile boolean isFinishing;
   private volatile boolean isFinished;
 
-  /** While it is finishing: when the copy was last seen to work. */
-  private long workedNanos;
+  /** While it is finishing: the most bytes that any attempt has sent of each object. */
+  private final Map<FileName, Long> furthestBytes = new ConcurrentHashMap<>();
+
+  /** When one of those last grew. */
+  private volatile long progressNanos;
 
   private long deleteDueNanos;
   private int deletions;
@@ -120,7 +124,7 @@ public final class OffSiteCopy {
     this.log = log;
     this.clock = clock;
     this.clusterIds = clusterIds;
-    this.history = new BucketHistory(writer, store, upkeep, members);
+    this.history = new BucketHistory(writer, target, upkeep, members);
     this.survey = new BucketSurvey(store, history, log, clock);
     this.surveyLane =
         new CopyLane("survey", this::surveyBucket, "listing " + target.url(), log, clock);
@@ -181,18 +185,23 @@ public final class OffSiteCopy {
     synchronized (newLog) {
       newLog.clear();
     }
-    workedNanos = clock.nanos();
+    progressNanos = clock.nanos();
     isFinishing = true;
     surveyLane.wake();
     filesLane.wake();
   }
 
-  /** After {@link #finish}: returns false once that is done, or has failed for a minute. */
+  /** After {@link #finish}: returns false once that is done, or has stalled for a minute. */
   boolean pollFinishing() {
-    if (mayUpload() && !filesLane.isFailing()) {
-      workedNanos = clock.nanos();
+    return !isFinished && clock.nanos() - progressNanos < FINISH_TIMEOUT.toNanos();
+  }
+
+  /** Parts that are sent again are no progress, or an upload that always fails would never end. */
+  private void onSent(FileName name, long totalBytes) {
+    if (isFinishing && totalBytes > furthestBytes.getOrDefault(name, 0L)) {
+      furthestBytes.put(name, totalBytes);
+      progressNanos = clock.nanos();
     }
-    return !isFinished && clock.nanos() - workedNanos < FINISH_TIMEOUT.toNanos();
   }
 
   /**
@@ -285,9 +294,13 @@ public final class OffSiteCopy {
     List<Chain> chains = archive.chains();
     FileName base = chains.isEmpty() ? null : nameOf(chains.get(chains.size() - 1));
     if (base == null || !survey.mayAdd(base)) {
+      if (!isFinishing) {
+        upkeep.requestBaseAfter(survey.examinedIndex());
+      }
       throw new IOException(
           ("neither the archive nor the cluster can confirm the end of " + directory())
-              + ", so the copy continues with the next base backup");
+              + (", so the copy continues with a base backup after index "
+                  + survey.examinedIndex()));
     }
     if (!survey.hasUploaded(base) && send(new Upload(base, List.of()))) {
       log.warn(
@@ -362,7 +375,11 @@ public final class OffSiteCopy {
       } else {
         writer.verify(name.toString());
         size = Files.size(name.in(writer.directory()));
-        store.put(directory.child(name), name.in(writer.directory()));
+        AtomicLong sent = new AtomicLong();
+        store.put(
+            directory.child(name),
+            name.in(writer.directory()),
+            bytes -> onSent(name, sent.addAndGet(bytes)));
         confirmedNanos.put(name, clock.nanos());
       }
     } catch (NoSuchFileException mergedOrPruned) {
@@ -373,6 +390,7 @@ public final class OffSiteCopy {
       return false;
     }
     survey.onUploaded(name, size);
+    onSent(name, size);
     if (name.isBase()) {
       log.info("copied " + name + " to " + directory);
     }

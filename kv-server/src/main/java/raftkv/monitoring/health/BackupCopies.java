@@ -2,6 +2,7 @@ package raftkv.monitoring.health;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -15,9 +16,11 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   at its last report, the copy was   it counts until
  *   up to date                         the archive is reported without it for 20 seconds
- *   more than a minute behind          another copy is reported without it for a minute, as after
- *                                      a change of the URL, or the archiver is retired
+ *   more than a minute behind          it is reported up to date, or the archiver is retired
  * </pre>
+ *
+ * <p>A report without an id may be about any of the copies, so it also ends once copies with an id
+ * have been reported for a minute.
  *
  * @param all the most recently reported first. Those that no longer count stay, so that a member
  *     with an older report cannot bring them back
@@ -28,6 +31,7 @@ public record BackupCopies(List<Copy> all) {
   /** The id in the reports of earlier releases, which know only one copy. */
   public static final long UNNAMED = 0;
 
+  /** Beyond this, the least recently reported is forgotten. Failing ones go last. */
   static final int MAX_COPIES = 8;
 
   /**
@@ -44,7 +48,8 @@ public record BackupCopies(List<Copy> all) {
    */
   public record Copy(long id, long index, long completeMillis, long reportedMillis) {
     private boolean wasFailing() {
-      return reportedMillis - completeMillis > BackupStatus.MAX_ARCHIVE_LAG.toMillis();
+      return completeMillis != 0
+          && reportedMillis - completeMillis > BackupStatus.MAX_ARCHIVE_LAG.toMillis();
     }
   }
 
@@ -61,8 +66,14 @@ public record BackupCopies(List<Copy> all) {
     List<Copy> next = new ArrayList<>(all);
     next.remove(known);
     next.add(report);
+    if (next.size() > MAX_COPIES) {
+      next.remove(
+          Collections.min(
+              next,
+              Comparator.comparing(Copy::wasFailing).thenComparingLong(Copy::reportedMillis)));
+    }
     next.sort(Comparator.comparingLong(Copy::reportedMillis).reversed());
-    return new BackupCopies(next.stream().limit(MAX_COPIES).toList());
+    return new BackupCopies(List.copyOf(next));
   }
 
   BackupCopies map(UnaryOperator<Copy> change) {
@@ -80,8 +91,10 @@ public record BackupCopies(List<Copy> all) {
   }
 
   private boolean counts(Copy copy, long archiveReportedMillis) {
-    return copy.wasFailing()
-        ? all.get(0).reportedMillis - copy.reportedMillis <= BackupStatus.MAX_ARCHIVE_LAG.toMillis()
-        : archiveReportedMillis - copy.reportedMillis <= VALIDITY.toMillis();
+    if (!copy.wasFailing()) {
+      return archiveReportedMillis - copy.reportedMillis <= VALIDITY.toMillis();
+    }
+    long silentMillis = all.get(0).reportedMillis - copy.reportedMillis;
+    return copy.id != UNNAMED || silentMillis <= BackupStatus.MAX_ARCHIVE_LAG.toMillis();
   }
 }

@@ -223,8 +223,7 @@ class BackupTrackerTest {
     failingCopy();
     assertThat(warningsAfter(HOUR)).hasSize(2).last().asString().contains("off-site copy");
 
-    new BackupStatusFile(directory, Assertions::fail).write(backups.status());
-    backups.resume(new BackupStatusFile(directory, Assertions::fail).read(), unsaved -> {});
+    restart(directory);
     warningsAfter(500 * HOUR);
     reportWithoutCopy();
     assertThat(warningsAfter(0)).singleElement().asString().contains("off-site copy");
@@ -253,15 +252,66 @@ class BackupTrackerTest {
   }
 
   @Test
-  void copyAtANewUrlReplacesAFailingOneAfterAMinute() throws InterruptedException {
+  void failingCopyWarnsWhileOnlyAnotherIsReportedUntilItRecovers() throws InterruptedException {
     long stuck = failingCopy();
-    report(OTHER_COPY, stuck + 1);
-    assertThat(warningsAfter(MINUTE)).singleElement().asString().contains("off-site copy");
+    warningsAfter(HOUR);
 
-    warningsAfter(1_000);
+    report(OTHER_COPY, stuck + 1);
+    assertThat(warningsAfter(0)).singleElement().asString().contains("off-site copy");
+
+    report(COPY, stuck + 1);
+    assertThat(warningsAfter(0)).isEmpty();
+  }
+
+  @Test
+  void abandonedCopyWarnsUntilItIsRetiredAndRestartsChangeNeither(@TempDir Path directory)
+      throws InterruptedException {
+    long stuck = failingCopy();
+    BackupStatus ofAnAbsentMember = backups.status();
+    warningsAfter(HOUR);
+    report(OTHER_COPY, stuck + 1);
+    restart(directory);
+    report(OTHER_COPY, stuck + 1);
+    assertThat(warningsAfter(0)).singleElement().asString().contains("off-site copy");
+
+    backups.archived(0, Range.UNKNOWN);
+    restart(directory);
+    backups.merge(ofAnAbsentMember);
     report(OTHER_COPY, stuck + 1);
 
     assertThat(warningsAfter(0)).isEmpty();
+    assertThat(backups.status().copy()).extracting(Copy::id).isEqualTo(OTHER_COPY);
+  }
+
+  private void restart(Path directory) {
+    new BackupStatusFile(directory, Assertions::fail).write(backups.status());
+    backups.resume(new BackupStatusFile(directory, Assertions::fail).read(), unsaved -> {});
+  }
+
+  @Test
+  void otherCopiesDoNotDisplaceAFailingOne() throws InterruptedException {
+    long stuck = failingCopy();
+
+    for (int i = 0; i < 2 * BackupCopies.MAX_COPIES; i++) {
+      report(OTHER_COPY + i, stuck + 1);
+    }
+
+    assertThat(backups.status().copies().all()).hasSize(BackupCopies.MAX_COPIES);
+    assertThat(warningsAfter(0)).singleElement().asString().contains("off-site copy");
+  }
+
+  @Test
+  void retiredCopiesMakeRoomForNewOnes() throws InterruptedException {
+    for (int id = 1; id <= BackupCopies.MAX_COPIES; id++) {
+      report(id, 0);
+      now += 2 * MINUTE;
+      report(id, 0);
+    }
+    backups.archived(0, Range.UNKNOWN);
+
+    failingCopy();
+
+    assertThat(backups.status().copy()).extracting(Copy::id).isEqualTo(COPY);
   }
 
   @Test
@@ -284,8 +334,13 @@ class BackupTrackerTest {
     report(BackupCopies.UNNAMED, 0);
 
     report(COPY, stuck + 1);
-
     assertThat(warningsAfter(0)).isEmpty();
+
+    warningsAfter(2 * MINUTE);
+    report(COPY, stuck + 1);
+    warningsAfter(MINUTE);
+    reportWithoutCopy();
+    assertThat(warningsAfter(0)).as("once the archiver runs without a copy").isEmpty();
   }
 
   @Test
