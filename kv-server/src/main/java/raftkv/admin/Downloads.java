@@ -307,23 +307,27 @@ final class Downloads implements AutoCloseable {
 
     /**
      * An archive stays in the bucket when single backups replace its archiver. A later time proves
-     * nothing on an idle cluster, so the indexes decide. A lower one means that the cluster was
-     * rolled back.
+     * nothing on an idle cluster, so the indexes decide. A later backup with a lower index means
+     * that the cluster was rolled back. A base has no time mark, so its upload gives its time.
      */
     private void refuseOutdatedArchive(String id) {
       Cluster cluster = new Cluster(id);
       String name = cluster.newestBackup();
-      if (name.isEmpty() || name.compareTo(FileName.datedBackup(cluster.lastTime())) <= 0) {
+      if (name.isEmpty() || !isLater(name, cluster.lastTime())) {
         return;
       }
       long end = cluster.highestIndex();
       long index = cluster.indexOfBackup(name);
-      if (index != 0 && index != end) {
+      if (index > end || (index != 0 && index < end && isLater(name, cluster.timeOfBase()))) {
         throw new StorageFailure(
             ExitCode.USAGE,
             ("a single backup is newer than the archive: name " + root.child(id).child(name))
                 + (", or choose the archive with " + ArchiveOptions.UNTIL + " " + end));
       }
+    }
+
+    private static boolean isLater(String backup, Instant time) {
+      return backup.compareTo(FileName.datedBackup(time)) > 0;
     }
 
     private String withUrls(String line) {
@@ -373,6 +377,20 @@ final class Downloads implements AutoCloseable {
         } catch (IOException damaged) {
           // The tool reports it, if it needs that file.
           return Instant.EPOCH;
+        }
+      }
+
+      /** When the archive's last object was uploaded, if that is a base; else 1970. */
+      Instant timeOfBase() {
+        FileName base = FileName.ofBase(highestIndex());
+        if (!list(Set.of()).containsKey(base)) {
+          return Instant.EPOCH;
+        }
+        fetch(base);
+        try {
+          return Files.getLastModifiedTime(base.in(path())).toInstant();
+        } catch (IOException failed) {
+          throw unavailable(failed);
         }
       }
 

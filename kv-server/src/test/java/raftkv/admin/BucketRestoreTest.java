@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
 import raftkv.raft.ClusterId;
 
 /** What the tools read from a bucket with five chains, and what they refuse before reading. */
@@ -127,6 +128,22 @@ final class BucketRestoreTest extends ArchiveFixture {
 
     assertThat(restoreInto(directory).expect(USAGE).err())
         .contains("a single backup is newer than the archive", later);
+  }
+
+  @Test
+  void anArchiveWithoutLogIsAsNewAsTheUploadOfItsBase() throws IOException {
+    bucket.objects.clear();
+    BucketUrl cluster = URL.child(old.machine.clusterId());
+    bucket.put(cluster.child(FileName.ofBase(old.index())), old.archiveBase(archive));
+    Path early = FileName.ofBase(bases.get(1)).in(archive);
+    bucket.put(cluster.child(FileName.datedBackup(old.now)), early);
+
+    bucket.uploadTime = old.now.minusSeconds(60);
+    assertThat(restoreInto(directory).expect(USAGE).err()).contains("a single backup is newer");
+
+    bucket.uploadTime = old.now.plusSeconds(60);
+    restoreInto(directory).expect(CLEAN);
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
   }
 
   @Test

@@ -3,6 +3,8 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
@@ -27,6 +29,7 @@ final class MemoryBucket implements ObjectStore {
   final List<String> downloads = new ArrayList<>();
 
   Predicate<String> isCold = name -> false;
+  Instant uploadTime = Instant.EPOCH;
   boolean isReadOnly;
   boolean isDown;
 
@@ -92,7 +95,7 @@ final class MemoryBucket implements ObjectStore {
     refuseIf(isCold.test(object.name()), object + " is in cold storage");
     byte[] bytes = objects.get(object.key());
     if (bytes != null) {
-      Files.write(file, bytes);
+      Files.setLastModifiedTime(Files.write(file, bytes), FileTime.from(uploadTime));
     }
     return bytes != null;
   }
