@@ -1,16 +1,25 @@
 package raftkv.s3;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
+import software.amazon.awssdk.core.exception.NonRetryableException;
+import software.amazon.awssdk.core.exception.RetryableException;
+import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.ResponseTransformer;
+import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
@@ -23,8 +32,10 @@ final class S3StoreTest {
   private static final String ENDPOINT_PROPERTY = "aws.endpointUrlS3";
   private static final BucketUrl OBJECT = new BucketUrl("backups", "kv/object");
 
-  /** Has one object, which is in Glacier, and whose ETag is not a checksum. */
-  private static final class ColdEncryptedBucket implements S3Client {
+  @TempDir Path directory;
+
+  /** Has one object, whose ETag is not a checksum. */
+  private record EncryptedBucket(Supplier<InputStream> bodies) implements S3Client {
     @Override
     public HeadObjectResponse headObject(HeadObjectRequest request) {
       return HeadObjectResponse.builder().eTag("encrypted").build();
@@ -32,7 +43,14 @@ final class S3StoreTest {
 
     @Override
     public <T> T getObject(GetObjectRequest request, ResponseTransformer<GetObjectResponse, T> to) {
-      throw InvalidObjectStateException.builder().statusCode(403).build();
+      GetObjectResponse response = GetObjectResponse.builder().contentLength(2L).build();
+      try {
+        return to.transform(response, AbortableInputStream.create(bodies.get()));
+      } catch (SdkException failed) {
+        throw failed;
+      } catch (Exception other) {
+        throw NonRetryableException.create("the transformer has failed", other);
+      }
     }
 
     @Override
@@ -44,11 +62,32 @@ final class S3StoreTest {
     public void close() {}
   }
 
-  @Test
-  void aColdObjectThatRevealsNoChecksumMatchesNoFile(@TempDir Path directory) throws IOException {
+  private static ObjectStore storeWith(Supplier<InputStream> bodies) {
     Reasons reasons = new Reasons(new Variables(Map.of()));
+    return new S3Store(
+        "", () -> new EncryptedBucket(bodies), new Retries(() -> 0, reasons), reasons);
+  }
+
+  @Test
+  void aRangeThatBreaksOffOrEndsEarlyFailsSoThatTheSdkRetriesIt() throws IOException {
+    InputStream broken = InputStream.nullInputStream();
+    broken.close();
+    Path file = directory.resolve("file");
+
+    for (InputStream body : List.of(broken, new ByteArrayInputStream(new byte[1]))) {
+      assertThatThrownBy(() -> storeWith(() -> body).get(OBJECT, file, bytes -> {}))
+          .hasCauseInstanceOf(RetryableException.class);
+      assertThat(file).doesNotExist();
+    }
+  }
+
+  @Test
+  void aColdObjectThatRevealsNoChecksumMatchesNoFile() throws IOException {
     ObjectStore store =
-        new S3Store("", ColdEncryptedBucket::new, new Retries(() -> 0, reasons), reasons);
+        storeWith(
+            () -> {
+              throw InvalidObjectStateException.builder().statusCode(403).build();
+            });
 
     assertThat(store.holds(OBJECT, Files.writeString(directory.resolve("file"), "x"))).isFalse();
   }
