@@ -93,7 +93,7 @@ final class BucketIncidents {
       require(logSince(logStart).contains("a new prefix"), "copy: no advice for another history");
     }
     boolean hasRefused = logSince(logStart).contains("has another history");
-    site.run(random.nextInt(2) * ModelMembers.HISTORY * SECOND, 1);
+    site.run(random.nextInt(2) * SECOND * ModelMembers.HISTORY, 1);
     site.restart();
     site.idle(2 * MINUTE);
     oracle.checkInvariant();
