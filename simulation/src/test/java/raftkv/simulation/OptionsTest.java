@@ -50,7 +50,7 @@ class OptionsTest {
         "--seed x",
         "--seeds 1..",
         "--jobs 0 --seed 1",
-        "--level 6 --seed 1",
+        "--level 99 --seed 1",
         "--level 2 --members --seed 1",
         "--without WAR",
         "-v"
