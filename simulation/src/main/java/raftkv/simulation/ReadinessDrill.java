@@ -28,6 +28,10 @@ import raftkv.simulation.time.Timeline;
  */
 final class ReadinessDrill {
   private static final long ALLOWED_NANOS = 5 * Timeline.SECOND;
+
+  /** A node becomes ready by its own read, which may complete before the client's next one. */
+  private static final long CONFIRM_NANOS = Timeline.SECOND;
+
   private static final long LIMIT_NANOS = 60 * Timeline.SECOND;
   private static final long STEP_NANOS = 100 * Timeline.MILLI;
 
@@ -40,6 +44,7 @@ final class ReadinessDrill {
   private final RandomGenerator random;
   private final long startNanos;
   private final Map<NodeId, Long> lastReadNanos = new HashMap<>();
+  private final Map<NodeId, Long> lastUnreadyNanos = new HashMap<>();
   private long lastOpenNanos;
 
   ReadinessDrill(SimWorld world, RandomGenerator random) {
@@ -144,8 +149,10 @@ final class ReadinessDrill {
     Objects.requireNonNull(node.requests())
         .status(
             status -> {
-              if (status.isReady()
-                  && hasFailedReads(node)
+              if (!status.isReady()) {
+                lastUnreadyNanos.put(node.id(), now());
+              } else if (hasFailedReads(node)
+                  && now() - lastUnreadyNanos.getOrDefault(node.id(), startNanos) > CONFIRM_NANOS
                   && status.uptimeNanos() > ALLOWED_NANOS) {
                 throw LivenessFailure.violated(
                     world, "node " + node.id() + " is ready, but its reads fail");
