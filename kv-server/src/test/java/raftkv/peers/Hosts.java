@@ -26,6 +26,12 @@ final class Hosts {
 
   private static final long PING_NANOS = 20_000_000;
 
+  /**
+   * A node that is closed in this process can leave a half-open connection behind. Its peer must
+   * give up that attempt well before a test stops waiting.
+   */
+  private static final long CONNECT_NANOS = 3_000_000_000L;
+
   private final List<TestLink> open = new ArrayList<>();
   private long runs;
   private long messages;
@@ -116,7 +122,7 @@ final class Hosts {
           new PeerSettings.Limits(
               usual.inboundMessageBytes(),
               usual.queuedBytes(),
-              usual.connectNanos(),
+              CONNECT_NANOS,
               usual.redialNanos(),
               usual.redialNanos(),
               PING_NANOS,
