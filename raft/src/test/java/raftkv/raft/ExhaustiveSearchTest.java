@@ -111,7 +111,14 @@ class ExhaustiveSearchTest {
             () -> ExploreScenes.ledWithSpares(1, 1),
             NONE.with(ADD, 1).with(REMOVE, 1).with(CRASH, 1).with(CAMPAIGN, 2)),
         new Scene(
-            "third voter in an election", () -> ExploreScenes.promoting(2), NONE.with(CAMPAIGN, 1)),
+            "third voter in an election",
+            () -> ExploreScenes.promoting(2),
+            NONE.with(CAMPAIGN, 1)));
+  }
+
+  /** Searches of the same size in which a follower may commit before its leader. */
+  static List<Scene> offerScenes() {
+    return List.of(
         new Scene(
             "offer by a leader with a slow disk",
             () -> ExploreScenes.led(List.of(1)),
@@ -184,7 +191,7 @@ class ExhaustiveSearchTest {
   @Tag("long")
   @Tag("release")
   @ParameterizedTest
-  @MethodSource("largerScenes")
+  @MethodSource({"largerScenes", "offerScenes"})
   @Execution(ExecutionMode.CONCURRENT)
   void staysSafeInEveryStateOfLargerScenes(Scene scene) {
     exploreAll(scene);

@@ -22,7 +22,6 @@ final class RecoveryPhase {
   /** A wiped node stores the whole log, and each of its small segments takes several fsyncs. */
   private static final long RETURN_FSYNCS = 200;
 
-
   /**
    * Nodes compare their states at every 1,024th entry, or when there are no writes. With a high
    * latency, 1,024 writes take minutes.
