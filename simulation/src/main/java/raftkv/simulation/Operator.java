@@ -195,11 +195,16 @@ final class Operator {
 
   // A node is down.
 
+  /** A snapshot from a peer may have replaced the damaged file before the WAL is repaired. */
+  private static boolean isRepairing(SimNode node, NodeFailure exit) {
+    return node.disk().hasDamagedFile() || exit.sentence().contains("the repaired WAL");
+  }
+
   private void restart(SimNode node) {
     NodeFailure exit = node.exit();
     if (exit == null || (exit.exitCode() == ExitCode.DAMAGED && node.hasServed())) {
       world.note("operator: restarts node " + node.id());
-    } else if (exit.exitCode() == ExitCode.UNAVAILABLE && node.disk().hasDamagedFile()) {
+    } else if (exit.exitCode() == ExitCode.UNAVAILABLE && isRepairing(node, exit)) {
       // "WAL repair needs space for a copy of the WAL since the newest checkpoint."
       enlarge(node, 2 * node.disk().capacityBytes());
     } else if (world.machines().size() == 1) {
