@@ -71,7 +71,7 @@ final class ExploreScenes {
     return withDisks(ledCluster(3), slow);
   }
 
-  /** The same after node 1 has stored an entry. Its appends and offers are under way. */
+  /** The same after node 1 has stored an entry. Its appends and offers are in flight. */
   static ExploreState offered(List<Integer> slow) {
     return withDisks(offeringCluster(), slow);
   }
