@@ -1,9 +1,12 @@
 package raftkv.server;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import com.sun.management.ThreadMXBean;
 import com.sun.management.VMOption;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import raftkv.ports.EventLoop;
@@ -13,17 +16,19 @@ import raftkv.ports.EventLoop;
  *
  * <p>G1 shrinks the heap only during a concurrent cycle, which a quiet node does not reach for
  * hours. G1's periodic collections start such cycles, but would mark an idle node's heap again and
- * again. So they are turned on only while there is something to gain. Owned by the loop.
+ * again. So they are turned on only while there is something to gain. Under steady load there is
+ * nothing: the heap would grow back at once, and that would start the next release. Owned by the
+ * loop.
  *
  * <pre>
- *             quiet, and the heap has grown or the data has shrunk
- *   waiting ────────────────────────────────────────────────────────► releasing
- *           ◄────────────────────────────────────────────────────────
+ *             quiet, and a burst has grown the heap or the data has shrunk
+ *   waiting ────────────────────────────────────────────────────────────────► releasing
+ *           ◄────────────────────────────────────────────────────────────────
  *             collections free nothing more, or the load is back
  * </pre>
  */
 final class HeapRelease {
-  /** The first check comes early, to return the garbage of the start. */
+  /** The first check comes early, so that the start counts as a burst. */
   private static final int FIRST_SECONDS = 10;
 
   private static final int WAITING_SECONDS = 30;
@@ -35,23 +40,35 @@ final class HeapRelease {
   /** Two collections pass between the start of a cycle and the first that frees old regions. */
   static final int FUTILE_COLLECTIONS = 4;
 
+  /** A burst is a period between two checks that allocates this many times as much as the last. */
+  static final int BURST_FACTOR = 4;
+
   private static final int PERIOD_SECONDS = 1;
   private static final long MIN_GAIN_BYTES = 4L << 20;
 
   /** The collections of a release can make G1 add a few regions, which must not start the next. */
   private static final long MIN_GROWTH_BYTES = 12L << 20;
 
-  /** The number of collections so far, the heap's size and use, and the state's share of that. */
-  record Sample(long collections, long committedBytes, long usedBytes, long stateBytes) {}
+  /** Collections and allocation so far; the heap's size and use, and the state's share of that. */
+  record Sample(
+      long collections,
+      long allocatedBytes,
+      long committedBytes,
+      long usedBytes,
+      long stateBytes) {}
 
   private final long minHeapBytes;
   private boolean releasing;
   private long collections;
+  private long allocatedBytes;
 
   /** The heap's size when the last release was complete, and the largest state since. */
   private long settledBytes;
 
   private long peakStateBytes;
+
+  /** The most that was allocated between two checks since the last release was complete. */
+  private long peakAllocation;
 
   /** The sum of size and use when this release last made progress, and the collections by then. */
   private long lowestBytes;
@@ -93,10 +110,13 @@ final class HeapRelease {
   boolean check(Sample now) {
     long recent = now.collections() - collections;
     collections = now.collections();
+    long allocation = now.allocatedBytes() - allocatedBytes;
+    allocatedBytes = now.allocatedBytes();
+    peakAllocation = Math.max(peakAllocation, allocation);
     peakStateBytes = Math.max(peakStateBytes, now.stateBytes());
     long bytes = now.committedBytes() + now.usedBytes();
     if (!releasing) {
-      releasing = recent <= QUIET_COLLECTIONS && isWorthReleasing(now);
+      releasing = recent <= QUIET_COLLECTIONS && isWorthReleasing(now, allocation);
       lowestBytes = bytes;
       collectionsAtLowest = collections;
     } else if (recent > RELEASING_SECONDS / PERIOD_SECONDS + 1) {
@@ -108,15 +128,17 @@ final class HeapRelease {
       releasing = false;
       settledBytes = now.committedBytes();
       peakStateBytes = now.stateBytes();
+      peakAllocation = 0;
     }
     return releasing;
   }
 
-  private boolean isWorthReleasing(Sample now) {
+  private boolean isWorthReleasing(Sample now, long allocation) {
     long committed = now.committedBytes();
     boolean heapGrew = committed > settledBytes + Math.max(settledBytes / 4, MIN_GROWTH_BYTES);
     boolean stateShrank = peakStateBytes - now.stateBytes() > committed / 8;
-    return committed > minHeapBytes && (heapGrew || stateShrank);
+    boolean burstEnded = peakAllocation >= BURST_FACTOR * allocation;
+    return committed > minHeapBytes && ((heapGrew && burstEnded) || stateShrank);
   }
 
   /** G1's counters, and those of its options that can change at run time. */
@@ -125,8 +147,11 @@ final class HeapRelease {
         ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
     private final String minFree = get("MinHeapFreeRatio");
     private final String maxFree = get("MaxHeapFreeRatio");
+    private final ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     private final GarbageCollectorMXBean young;
     private final LongSupplier stateBytes;
+    private Map<Long, Long> allocatedByThread = Map.of();
+    private long allocated;
 
     Collector(GarbageCollectorMXBean young, LongSupplier stateBytes) {
       this.young = young;
@@ -144,7 +169,20 @@ final class HeapRelease {
     Sample sample() {
       long committed = Runtime.getRuntime().totalMemory();
       long used = committed - Runtime.getRuntime().freeMemory();
-      return new Sample(young.getCollectionCount(), committed, used, stateBytes.getAsLong());
+      addAllocations();
+      return new Sample(
+          young.getCollectionCount(), allocated, committed, used, stateBytes.getAsLong());
+    }
+
+    /** Java 17 has no total that includes the threads that have ended. */
+    private void addAllocations() {
+      Map<Long, Long> latest = new HashMap<>();
+      for (long id : threads.getAllThreadIds()) {
+        long bytes = threads.getThreadAllocatedBytes(id);
+        latest.put(id, bytes);
+        allocated += Math.max(0, bytes - allocatedByThread.getOrDefault(id, 0L));
+      }
+      allocatedByThread = latest;
     }
 
     /**

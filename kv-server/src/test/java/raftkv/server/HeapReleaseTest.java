@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.server.HeapRelease.BURST_FACTOR;
 import static raftkv.server.HeapRelease.FUTILE_COLLECTIONS;
 import static raftkv.server.HeapRelease.QUIET_COLLECTIONS;
 
@@ -10,6 +11,10 @@ class HeapReleaseTest {
   private HeapRelease release = new HeapRelease(16L << 20);
   private long collections;
   private long stateMib = 100;
+  private long allocatedMib;
+
+  /** What the node allocates between two checks. */
+  private long loadMib;
 
   @Test
   void waitsUntilTheNodeIsQuiet() {
@@ -77,6 +82,26 @@ class HeapReleaseTest {
   }
 
   @Test
+  void leavesAHeapAloneThatSteadyLoadHasGrown() {
+    settleAt(32);
+
+    for (int i = 0; i < 100; i++) {
+      loadMib = i % 2 == 0 ? 50 : 50 * BURST_FACTOR - 1;
+      assertThat(check(1, 200 + 10 * i, 100)).isFalse();
+    }
+  }
+
+  @Test
+  void releasesOnceAfterABurstAmidSteadyLoad() {
+    loadMib = 50 * BURST_FACTOR;
+    assertThat(check(2, 400, 300)).isFalse();
+
+    loadMib = 50;
+    settleAt(64);
+    assertThat(check(1, 200, 100)).isFalse();
+  }
+
+  @Test
   void aReleaseThatLoadInterruptsIsRepeated() {
     check(0, 400, 300);
 
@@ -105,7 +130,8 @@ class HeapReleaseTest {
 
   private boolean check(int newCollections, long committedMib, long usedMib) {
     collections += newCollections;
+    allocatedMib += loadMib;
     return release.check(
-        new HeapRelease.Sample(collections, committedMib << 20, usedMib << 20, stateMib << 20));
+        new HeapRelease.Sample(collections, allocatedMib << 20, committedMib << 20, usedMib << 20, stateMib << 20));
   }
 }
