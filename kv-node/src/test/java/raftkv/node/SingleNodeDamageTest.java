@@ -106,11 +106,23 @@ final class SingleNodeDamageTest extends MemberCluster {
   }
 
   @Test
+  void scrubSparesTheFirstMinuteButReachesANodeThatRestartsOften() {
+    for (int start = 0; start < 3; start++) {
+      restart();
+
+      pass(55_000);
+      assertThat(node.status().values().scrubbedBytes()).isZero();
+      pass(10_000);
+      assertThat(node.status().values().scrubs()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void scrubFindsADamagedEntryWithoutALargeValue() {
     write(node, put("small"));
     pass(200);
     node.corruptEntry(node.machine.get(key("small")).modIndex());
-    pass(10_000);
+    pass(65_000);
 
     restart();
 
@@ -124,7 +136,7 @@ final class SingleNodeDamageTest extends MemberCluster {
     long location = value.location();
     node.disk.flipOnDevice(node.fileOf(value), ValueLocation.offset(location));
 
-    pass(10_000);
+    pass(65_000);
 
     assertThat(node.status().values().repaired()).isEqualTo(1);
     assertThat(node.status().values().damaged()).isZero();
@@ -139,7 +151,7 @@ final class SingleNodeDamageTest extends MemberCluster {
     String name = snapshots().get(0);
     node.disk.flipOnDevice(name, node.disk.contents(name).length / 2);
 
-    pass(10_000);
+    pass(65_000);
 
     assertThat(node.status().snapshots().damaged()).isEqualTo(1);
   }
@@ -154,7 +166,7 @@ final class SingleNodeDamageTest extends MemberCluster {
     }
     int taken = node.probe.taken;
 
-    pass(10_000);
+    pass(65_000);
 
     assertThat(node.probe.taken).isEqualTo(taken + 1);
   }
@@ -163,7 +175,7 @@ final class SingleNodeDamageTest extends MemberCluster {
   void scrubWarnsOnceIfItCannotBypassThePageCache() {
     node.disk.directIoProblem("Invalid argument");
 
-    assertThat(warningsDuring(() -> pass(80_000)))
+    assertThat(warningsDuring(() -> pass(135_000)))
         .singleElement()
         .asString()
         .startsWith("direct I/O is not available (Invalid argument)");

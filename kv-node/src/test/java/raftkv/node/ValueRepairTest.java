@@ -92,7 +92,7 @@ class ValueRepairTest extends ValueCluster {
     start(keys(40));
     ValueHandle cold = third.corrupt("k9");
 
-    pass(10_000);
+    pass(65_000);
 
     assertThat(third.read(cold)).isEqualTo(valueOf("k9"));
     assertThat(third.status().values())
@@ -324,6 +324,7 @@ class ValueRepairTest extends ValueCluster {
     start("a");
     Objects.requireNonNull(third.machine.get(key("a"))).keyArray()[0] = 'b';
 
+    pass(50_000);
     until(() -> third.storedFence() != null);
     until(() -> third.storedFence() == null);
 

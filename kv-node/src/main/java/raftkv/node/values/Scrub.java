@@ -34,7 +34,12 @@ final class Scrub {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final int STEP_BYTES = SnapshotStore.Scan.STEP_BYTES;
   private static final long STEP_NANOS = 250_000_000L;
-  private static final long START_DELAY_NANOS = 5_000_000_000L;
+  private static final long RETRY_NANOS = 5_000_000_000L;
+
+  /**
+   * Also precedes the first pass: a node is busiest just after its start, and with a longer wait,
+   * one that restarts often would never be scrubbed.
+   */
   private static final long MIN_REST_NANOS = 60_000_000_000L;
 
   /** The scrub runs for a tenth of the time. */
@@ -74,7 +79,7 @@ final class Scrub {
     this.log = log;
     this.worker = worker;
     this.onWrongHash = onWrongHash;
-    restartAfter(START_DELAY_NANOS);
+    restartAfter(MIN_REST_NANOS);
   }
 
   long verifiedBytes() {
@@ -127,7 +132,7 @@ final class Scrub {
 
   private void verifyValues(int ofState, ValueIndex.Cursor from) {
     if (ofState != state || context.loadsState() || context.isFenced()) {
-      restartAfter(START_DELAY_NANOS);
+      restartAfter(RETRY_NANOS);
     } else if (!worker.hasIndex() || machine.storedValueBytes() == 0) {
       verifyFiles();
     } else {
@@ -169,7 +174,7 @@ final class Scrub {
 
   private void onValues(int ofState, Step step, ValueIndex.Cursor to) {
     if (ofState != state) {
-      restartAfter(START_DELAY_NANOS);
+      restartAfter(RETRY_NANOS);
       return;
     }
     verifiedBytes += step.bytes;
