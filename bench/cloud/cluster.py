@@ -92,14 +92,29 @@ class Node:
 
     def start(self, *options: str) -> None:
         command = self._etcd_command() if self.system.is_etcd else [*self._raftkv_command(), *options]
-        with (self.cluster.logs / f"{self.cluster.name}-{self.id}.log").open("a") as log:
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
+        environment["KV_JAVA_OPTS"] = f"-Xlog:gc:file={self._file('gc')} {environment.get('KV_JAVA_OPTS', '')}"
+        with self._file("log").open("a") as log:
             self.process = subprocess.Popen(
                 self.host.within_limits(*command, "--data-dir", self.host.volume / "data"),
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
-                env={name: value for name, value in os.environ.items() if not name.startswith("ETCD_")},
+                env=environment,
             )
+
+    def _file(self, suffix: str) -> Path:
+        return self.cluster.logs / f"{self.cluster.name}-{self.id}.{suffix}"
+
+    def pauses(self) -> list[tuple[str, float]]:
+        """The cause and the milliseconds of each GC pause since the node's start."""
+        lines = "" if self.system.is_etcd else self._file("gc").read_text()
+        return [(cause, float(ms)) for cause, ms in re.findall(r" Pause (.*) ([0-9.]+)ms$", lines, re.MULTILINE)]
+
+    def cpu_seconds(self) -> float:
+        assert self.process
+        user, system = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
+        return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
     def _raftkv_command(self) -> list[str]:
         founders = self.cluster.founders
@@ -271,12 +286,18 @@ class Cluster:
         for node in self.nodes:
             self.wire.ask("uplink", node.id, mbit, 50)
 
-    def drop_history(self) -> None:
-        """Otherwise backups and snapshots would contain the overwritten values."""
+    def compact(self) -> None:
         leader = self.leader()
         leader.post("/v3/kv/compaction", {"revision": leader.status()["header"]["revision"]})
+
+    def drop_history(self) -> None:
+        """Otherwise backups and snapshots would contain the overwritten values."""
+        self.compact()
         if not self.system.is_etcd:
-            leader.run_cli("snapshot")
+            self.leader().run_cli("snapshot")
+
+    def cpu_seconds(self) -> float:
+        return sum(node.cpu_seconds() for node in self.founders)
 
     def term(self) -> int:
         return max(int(node.status().get("raftTerm", 0)) for node in self.nodes if node.is_running())

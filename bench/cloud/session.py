@@ -8,7 +8,7 @@ from collections import defaultdict
 from collections.abc import Generator, Iterable, Iterator
 from pathlib import Path
 
-from cluster import Cluster, System, each
+from cluster import Cluster, System, T, each
 
 THIS_TREE = "raftkv"
 
@@ -34,21 +34,25 @@ class Session:
             yield Cluster(undo, system, self.work, self.logs, size=size, spare=spare, mtu=mtu, tls=tls)
 
     @contextlib.contextmanager
-    def clusters(self, *options: str, spare: int = 0, mtu: int = 9001, tls: bool = False) -> Generator[list[Cluster]]:
+    def clusters(
+        self, *options: str, size: int = 3, spare: int = 0, mtu: int = 9001, tls: bool = False
+    ) -> Generator[list[Cluster]]:
         """Yields a running cluster of each system."""
         with contextlib.ExitStack() as undo:
-            clusters = [undo.enter_context(self.cluster(it, spare=spare, mtu=mtu, tls=tls)) for it in self.systems]
+            clusters = [
+                undo.enter_context(self.cluster(it, size=size, spare=spare, mtu=mtu, tls=tls)) for it in self.systems
+            ]
             each(clusters, lambda cluster: cluster.start(*options))
             yield clusters
 
     def chosen(self, rows: Iterable[str]) -> list[str]:
         return [row for row in rows if re.search(self.only, row)]
 
-    def in_turns(self, clusters: list[Cluster]) -> Iterator[Cluster]:
-        """Yields each cluster once per round, and another one first each time."""
+    def in_turns(self, rivals: list[T]) -> Iterator[T]:
+        """Yields each cluster or system once per round, and another one first each time."""
         for first in range(self.rounds):
-            for offset in range(len(clusters)):
-                yield clusters[(first + offset) % len(clusters)]
+            for offset in range(len(rivals)):
+                yield rivals[(first + offset) % len(rivals)]
 
     def record(self, cluster: Cluster, name: str, value: float, at_most: float | None = None) -> None:
         """The limit applies only to this tree. Limits are counts or generous deadlines, never speeds."""

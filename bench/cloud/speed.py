@@ -1,6 +1,7 @@
 """Cases that measure speed. The systems take turns, on clusters that stay up."""
 
 import signal
+import time
 from collections.abc import Callable
 from functools import partial
 
@@ -65,7 +66,6 @@ def zones(session: Session) -> None:
                 cluster.set_speed(speed)
                 results = on_all_nodes(cluster, lambda node: node.load("put", 4, rate=50))
                 session.record(cluster, f"{volume}: 150 puts/s, p50 ms", max(it.p50_ms for it in results))
-                session.record(cluster, f"{volume}: 150 puts/s, p99 ms", max(it.p99_ms for it in results))
                 loads = [("put", 256), ("put", PAGE_BYTES)] + [("get", 256)] * (speed == GP3)
                 for operation, size in loads:
                     load = partial(Node.load, operation=operation, seconds=3, size=size, in_flight=64)
@@ -83,43 +83,43 @@ def fill(cluster: Cluster, keys: int) -> None:
         cluster.drop_history()
 
 
-def reboot(node: Node, speed: Speed) -> None:
+def reboot(node: Node, speed: Speed) -> float:
+    """Returns the seconds from the node's start until it serves."""
     node.host.set_speed(UNLIMITED)
     node.stop(signal.SIGTERM)
     node.host.drop_page_cache()
+    node.host.set_speed(speed)
+    begin = time.monotonic()
     node.start()
     node.await_serving()
-    node.host.set_speed(speed)
+    return time.monotonic() - begin
 
 
 def record_cold_read(session: Session, node: Node, name: str, operation: str, keys: int, speed: Speed) -> None:
-    """The floor is the time in which the volume could deliver the values."""
-    reboot(node, speed)
+    """Counts from the node's start, because etcd reads its whole file before it serves."""
+    start = reboot(node, speed)
     result = succeeded(node.load(operation, size=PAGE_BYTES, keys=keys))
     megabytes = keys * PAGE_BYTES / 1e6
     if result.mb < megabytes or (result.mb > megabytes * 1.1 and not node.system.is_etcd):
         raise RuntimeError(f"{name} should have {megabytes} MB: {result}")
-    session.record(node.cluster, f"{name}, s", result.seconds)
-    session.record(node.cluster, f"{name}, times the floor", result.seconds / (megabytes / speed.mb_per_second))
+    session.record(node.cluster, f"{name}, s from the start", start + result.seconds)
+    session.record(node.cluster, f"{name}, s for the read alone", result.seconds)
 
 
 def cold(session: Session) -> None:
-    """One node reads 100 MB of values of 4 KiB after a reboot. etcd reads its whole file when it starts."""
+    """One node restarts with an empty page cache, and reads 100 MB of values of 4 KiB."""
     keys = 25_000
-    for system in session.systems:
-        with session.cluster(system, size=1) as cluster:
-            cluster.start()
+    with session.clusters(size=1) as clusters:
+        for cluster in clusters:
             fill(cluster, keys)
-            node = cluster.leader()
-            for _ in range(session.rounds):
-                for name, operation in ("list", "list"), ("list in pages", "page"), ("backup", "snapshot"):
-                    record_cold_read(session, node, f"gp3: cold {name}", operation, keys, GP3)
-            record_cold_read(session, node, "small volume: cold list", "list", keys, SMALL)
-            cluster.set_speed(GP3)
-            gets = partial(node.load, "get", size=PAGE_BYTES, in_flight=64)
-            gets(8)  # warms the JVM up
-            node.host.drop_page_cache()
-            session.record(cluster, "gp3: cold gets/s, 64 in flight", succeeded(gets(2)).per_second)
+        for cluster in session.in_turns(clusters):
+            [node] = cluster.nodes
+            for name, operation in ("list", "list"), ("backup", "snapshot"):
+                record_cold_read(session, node, name, operation, keys, GP3)
+            reboot(node, GP3)
+            gets = succeeded(node.load("get", 2, size=PAGE_BYTES, in_flight=64))
+            session.record(cluster, "gets/s in the first 2 s, 64 in flight", gets.per_second)
+            node.stop(signal.SIGTERM)
 
 
 def large_backup(session: Session) -> None:
@@ -131,22 +131,4 @@ def large_backup(session: Session) -> None:
             cluster.start()
             fill(cluster, keys)
             for _ in range(session.rounds):
-                record_cold_read(session, cluster.nodes[0], "gp3: cold backup of 2 GB", "snapshot", keys, GP3)
-
-
-def scrub(session: Session) -> None:
-    """The p99 of puts while a node scrubs 40 MB, and afterwards. The scrub begins 5 s after the start."""
-    for system in session.systems:
-        with session.cluster(system, size=1) as cluster:
-            cluster.start()
-            fill(cluster, 10_000)
-            node = cluster.leader()
-            for _ in range(session.rounds):
-                reboot(node, GP3)
-                puts = partial(node.load, "put", rate=300)
-                puts(9)
-                during = succeeded(puts(12))
-                puts(12)
-                after = succeeded(puts(12))
-                session.record(cluster, "300 puts/s during the scrub, p99 ms", during.p99_ms)
-                session.record(cluster, "300 puts/s after the scrub, p99 ms", after.p99_ms)
+                record_cold_read(session, cluster.nodes[0], "backup of 2 GB", "snapshot", keys, GP3)
