@@ -31,6 +31,10 @@ final class SizingTableTest {
   private static final long SMALLEST_HEAP = 512L << 20;
   private static final long NODE_LOG_BYTES = 80_000_000;
   private static final long GB = 1_000_000_000;
+
+  /** From 4 GiB on, every way of deleting frees a full disk. */
+  private static final long SMALLEST_DISK = 5 * GB;
+
   private static final long FILE_BYTES = WalConfig.DEFAULT.segmentSizeBytes();
 
   /** Of five members, this one waits longest before it writes a checkpoint. */
@@ -139,6 +143,7 @@ final class SizingTableTest {
   @MethodSource("rows")
   void diskIsRoundedUpToTheNextGigabyte(Row row) {
     assertThat(row.fitsDisk(row.disk())).isTrue();
-    assertThat(row.fitsDisk(row.disk() - GB)).isFalse();
+    assertThat(row.disk()).isGreaterThanOrEqualTo(SMALLEST_DISK);
+    assertThat(row.disk() > SMALLEST_DISK && row.fitsDisk(row.disk() - GB)).isFalse();
   }
 }
