@@ -463,6 +463,7 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
+                <include>dist/cache/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${google-java-format.version}</version>

@@ -107,6 +107,25 @@ find_archive() {
   archive=
 }
 
+# Sets cache to the name of the node's AOT cache for this jar and this build of Java (ADR 41). Java compares only the
+# jar's size and time stamp, and all packages have the same time stamp. So the name also has the jar's checksum.
+name_cache() {
+  checksum=$(cksum <"$jar")
+  cache=${jar%.jar}-$java_build-${checksum%% *}-$(date -r "$jar" +%s).aot
+}
+
+# Sets cache to the AOT cache that dist/make-cache made for this jar, or to nothing. Java does not start if it gets
+# both a cache and an option for class archives.
+find_cache() {
+  cache=
+  case "${KV_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
+    *-Xshare:* | *SharedArchiveFile=* | *ClassList* | *ArchiveClassesAtExit=* | *-XX:AOT*) return ;;
+  esac
+  set -- "${jar%.jar}-$java_build"-*.aot
+  if [ -e "$1" ]; then name_cache; fi
+  [ -r "$cache" ] || cache=
+}
+
 # Whether this file descriptor leads to systemd's journal. The variable alone may be inherited from a service.
 is_journal() {
   [ -n "${JOURNAL_STREAM:-}" ] && [ "$JOURNAL_STREAM" = "$(stat -Lc %d:%i "/proc/$$/fd/$1" 2>/dev/null)" ]

@@ -111,6 +111,24 @@
                 <argument>${project.basedir}/merge-jars</argument>
                 <argument>${java.home}</argument>
                 <argument>${project.build.directory}/lib</argument>
+                <argument>${project.build.outputTimestamp}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>cache</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <environmentVariables>
+                <JAVA_HOME>${java.home}</JAVA_HOME>
+              </environmentVariables>
+              <arguments>
+                <argument>${project.basedir}/make-cache</argument>
+                <argument>${project.build.directory}</argument>
               </arguments>
             </configuration>
           </execution>

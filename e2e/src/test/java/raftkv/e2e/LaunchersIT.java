@@ -226,6 +226,50 @@ class LaunchersIT {
     }
   }
 
+  /** Packages give every version's jar the same time stamp, and Java compares no more than that. */
+  @Test
+  void cacheIsUsedOnlyByANodeAndOnlyWithItsOwnJar() throws IOException {
+    Path home = directory.resolve("installed");
+    copy(Installation.home().resolve("bin"), home.resolve("bin"));
+    Path launcher = home.resolve("bin/kv-server");
+    Path jar = Files.createDirectory(home.resolve("lib")).resolve("raftkv.jar");
+    FileTime packaged = FileTime.fromMillis(1_000_000_000_000L);
+    Files.setLastModifiedTime(Files.writeString(jar, "version 1"), packaged);
+    String name = "home=$0; . \"$0/bin/find-java.sh\"; find_java; find_jar x; name_cache; echo $cache";
+    Program named = run(Map.of("JAVA_HOME", telling.toString()), "sh", "-c", name, home.toString());
+    String option = "-XX:AOTCache=" + Files.createFile(Path.of(named.out().strip()));
+
+    assertThat(launched(launcher, Map.of(), "--id=1").out()).contains(option);
+    assertThat(launched(launcher, Map.of(), "verify").out()).doesNotContain(option);
+    for (String variable : List.of("KV_JAVA_OPTS", "JAVA_TOOL_OPTIONS")) {
+      assertThat(launched(launcher, Map.of(variable, "-Xshare:off"), "--id=1").out())
+          .doesNotContain(option);
+    }
+    Files.setLastModifiedTime(jar, FileTime.fromMillis(2_000_000_000_000L));
+    assertThat(launched(launcher, Map.of(), "--id=1").out()).doesNotContain("AOTCache");
+    Files.setLastModifiedTime(Files.writeString(jar, "version 2"), packaged);
+    assertThat(launched(launcher, Map.of(), "--id=1").out()).doesNotContain("AOTCache");
+  }
+
+  @Test
+  void clusterStartsBeforeItsArchivesAreMadeAndEndsThatJobToo() throws IOException {
+    Path home = directory.resolve("home");
+    Path output = directory.resolve("output");
+    Path job = directory.resolve("job");
+    Files.createDirectories(home.resolve("kv-cli/target"));
+    Path launcher = fakeCluster(home, 0);
+    Files.writeString(home.resolve("bin/make-archives"), "#!/bin/sh\necho $$ >job\nexec sleep 600\n");
+    Process cluster = start(launcher, output);
+    try {
+      awaitWords(output, "Ctrl-C stops them all");
+      await().atMost(LIMIT).until(() -> Files.exists(job) && Files.readString(job).endsWith("\n"));
+    } finally {
+      cluster.destroy();
+    }
+    long id = Long.parseLong(Files.readString(job).strip());
+    await().atMost(LIMIT).until(() -> ProcessHandle.of(id).flatMap(it -> it.info().command()).isEmpty());
+  }
+
   /**
    * The caller's environment names a cluster that does not exist, and a directory for temporary
    * files.
@@ -403,11 +447,15 @@ class LaunchersIT {
     }
   }
 
-  /**
-   * Runs kv-cluster with scripts in place of the nodes and kv-cli, so no port is used. A file named
-   * {@code busy} makes the first status port unusable.
-   */
   private Process startFakeCluster(Path home, Path output, int cliExitCode) throws IOException {
+    return start(fakeCluster(home, cliExitCode), output);
+  }
+
+  /**
+   * Installs kv-cluster with scripts in place of the nodes and kv-cli, so no port is used. A file
+   * named {@code busy} makes the first status port unusable.
+   */
+  private Path fakeCluster(Path home, int cliExitCode) throws IOException {
     Files.writeString(
         telling.resolve("bin/java"),
         """
@@ -422,7 +470,10 @@ class LaunchersIT {
         """
             .formatted(cliExitCode));
     copied("kv-cli", home);
-    Path launcher = copied("kv-server", home).resolveSibling("kv-cluster");
+    return copied("kv-server", home).resolveSibling("kv-cluster");
+  }
+
+  private Process start(Path launcher, Path output) throws IOException {
     ProcessBuilder builder = new ProcessBuilder(launcher.toString());
     builder.environment().put("JAVA_HOME", telling.toString());
     builder.directory(directory.toFile()).redirectErrorStream(true);
