@@ -1,4 +1,4 @@
-# Sourced by make-manual and check, not run.
+# Sourced by make-manual and e2e/packages, not run.
 # shellcheck shell=sh
 
 # Prints the local files that a Markdown page links to, one per line, each preceded by the page's directory.

@@ -21,7 +21,7 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
 import raftkv.testing.KvClusterExtension;
 
-/** Libraries replace property sources. {@code .ci/spring/check} also tries the real jasypt. */
+/** Libraries replace property sources. {@code e2e/spring/check} also tries the real jasypt. */
 final class WrappedSourceTest {
   @RegisterExtension
   static final KvClusterExtension KV = new KvClusterExtension(ConfigImportTest.PATIENT);

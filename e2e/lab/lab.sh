@@ -4,7 +4,7 @@
 # shellcheck shell=bash disable=SC2154 # shares variables with its callers
 
 recipes=$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-home=${recipes%/dist/lab}
+home=${recipes%/e2e/lab}
 LAB=${LAB:-$home/target/lab}
 cache=$LAB/cache
 work=$LAB/$lab
