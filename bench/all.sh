@@ -6,7 +6,6 @@
 #   warm           Kubernetes-style load on 100 MB, against etcd, on clusters that take turns; memory at equal rates
 #   control-plane  the same on new clusters: the first writes, a planned restart, and an idle cluster
 #   small-values   puts and gets against etcd, ZooKeeper and RheaKV
-#   failover       a killed leader and a lost machine, against etcd
 #   overload       a bystander beside clients that overload a node
 #   flood          the requests that take the most heap, on a nearly full store
 #   bystander      a bystander beside a heavy client, against etcd
@@ -22,7 +21,7 @@ set -euo pipefail
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 bench=$home/bench
 results=$bench/results
-all=(warm control-plane small-values failover overload flood bystander cold-starts attribution key-browser large)
+all=(warm control-plane small-values overload flood bystander cold-starts attribution key-browser large)
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
@@ -43,12 +42,6 @@ measure() {
       rm -f "$results/levels.jsonl"
       "$bench/compare.sh" --run . --no-rest --rounds 5 --seconds 5 --levels get:256,put:256,put:1
       rm "$results"/*.md
-      ;;
-    failover)
-      rm -f "$results/failover.jsonl"
-      "$bench/failover.sh" --rounds 1 --trials 9 --etcd-trials 5 --faults KILL,CUT \
-        --contenders raftkv,etcd,etcd-30-150 --story-above-ms 5000
-      "$bench/failover.sh" --rounds 1 --trials 9 --faults KILL --contenders raftkv-150-300 --story-above-ms 5000
       ;;
     overload)
       "$bench/bystander.sh" --systems raftkv --warm-up 24 --seconds 3 --apis etcd,kv --placements LL,FF \

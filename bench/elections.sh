@@ -1,47 +1,31 @@
 #!/usr/bin/env bash
-# Election times as in Figure 16 of the Raft paper: how long there is no leader after one has crashed, by
-# the election timeout. In the simulator: five production cores over virtual time with the paper's 15 ms
-# for a round of messages, 1,000 trials a setting, without pre-vote and by timeout alone as in the paper,
-# and then as this system does it. On real processes, with --processes.
+# Measures how long there is no leader after one has crashed, by the election timeout, as in Figure 16 of the Raft paper.
+# Five production cores run over virtual time, with the paper's 15 ms for a round of messages. They elect first by
+# timeouts alone and without pre-votes, as in the paper, and then as raft-kv does.
 #
 #   bench/elections.sh [--trials N] [--out DIR]
-#   bench/elections.sh --processes [--trials N] [--out DIR]
 #
-#   --trials     of each setting (default 1000; with --processes 100)
-#   --processes  five kv-servers on this machine, election timeouts of 150 to 200 and 150 to 300 ms, the
-#                leader stopped (nobody is told: the timeouts decide) and killed (its connections break)
-#   --out        where elections.jsonl and two plots go, or elections-processes.jsonl, which a run that was
-#                cut off goes on with (default bench/results)
+#   --trials  of each setting (default 1000, which takes about a minute)
+#   --out     where elections.jsonl and two plots go (default bench/target)
 #
-# The simulator takes about a minute, the processes about an hour.
+# demo/failover.sh times one election on real processes.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
-trials=
-processes=no
-out=$home/bench/results
-
-usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
+. "$home/bin/find-java.sh"
+trials=1000
+out=$home/bench/target
 
 while [ $# -gt 0 ]; do
   case $1 in
-    --trials) trials=${2:-}; shift ;;
-    --out) out=${2:-}; shift ;;
-    --processes) processes=yes ;;
-    -h | --help) usage; exit 0 ;;
-    *) echo "elections.sh: unknown option '$1'; see --help" >&2; exit 2 ;;
+    --trials) trials=${2:?}; shift ;;
+    --out) out=${2:?}; shift ;;
+    -h | --help) sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    *) die "unknown option '$1'; see --help" ;;
   esac
   shift
 done
-mkdir -p "$out"
 
-if [ $processes = yes ]; then
-  exec "$home/bench/failover.sh" --contenders raftkv-150-200,raftkv-150-300 --nodes 5 --faults STOP,KILL \
-    --trials "${trials:-100}" --rounds 5 --pace-micros 10000 \
-    --results "$out/elections-processes.jsonl"
-fi
-
-. "$home/bin/find-java.sh"
 find_java
 classes=
 for module in raft kv-node kv-server kv-client simulation; do
@@ -54,6 +38,6 @@ for module in raft kv-node kv-server kv-client simulation; do
 done
 begun=$SECONDS
 "$java" -Xmx512m -XX:+UseSerialGC -XX:-UsePerfData -cp "$classes$home/kv-server/target/kv-server.jar" \
-  raftkv.simulation.election.ElectionFigure "${trials:-1000}" "$out"
+  raftkv.simulation.election.ElectionFigure "$trials" "$out"
 echo
 echo "took $((SECONDS - begun)) s; $out/elections.jsonl, elections-randomness.svg, elections-timeout.svg"
