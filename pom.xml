@@ -543,21 +543,6 @@
         <test.jvm.newer>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.newer>
       </properties>
     </profile>
-    <!-- What this system is measured against: libraries of others, far from everything that is shipped. -->
-    <profile>
-      <id>peers</id>
-      <modules>
-        <module>bench/peers/zookeeper</module>
-        <module>bench/peers/rheakv</module>
-      </modules>
-    </profile>
-    <!-- Measurements of single parts: nobody waits for their annotation processor but who wants them. -->
-    <profile>
-      <id>jmh</id>
-      <modules>
-        <module>bench/jmh</module>
-      </modules>
-    </profile>
     <!-- What is installed: see dist. -->
     <profile>
       <id>dist</id>

@@ -3,7 +3,7 @@
 # Five production cores run over virtual time, with the paper's 15 ms for a round of messages. They elect first by
 # timeouts alone and without pre-votes, as in the paper, and then as raft-kv does.
 #
-#   bench/elections.sh [--trials N] [--out DIR]
+#   bench/run elections [--trials N] [--out DIR]
 #
 #   --trials  of each setting (default 1000, which takes about a minute)
 #   --out     where elections.jsonl and two plots go (default bench/target)

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
 # Measures the CPU time per operation of a leader's event loop, and of its whole process, with mutual TLS.
 #
-#   bench/loop-cpu.sh [--warm-up N] [--rounds N] CASE...
+#   bench/run loop-cpu [--warm-up N] [--rounds N] TARGET...
 #
-#   CASE       "port" or "client-port" for that port of this tree, or a built source tree of another version, such as
+#   TARGET     "port" or "client-port" for that port of this tree, or a built source tree of another version, such as
 #              "$(e2e/build-release 0de3e13f)"
 #   --warm-up  seconds of each workload before the first one is measured (default 10)
-#   --rounds   how often each workload of each case is measured, for a second (default 13)
+#   --rounds   how often each workload of each target is measured, for a second (default 13)
 #
-# Each case gets a cluster of three nodes, and the clusters take turns. Prints the medians of the microseconds per
-# operation and of the rate, each with its ratio to the first case. Takes about four minutes per case. Needs Linux.
+# Each target gets a cluster of three nodes, and the clusters take turns. Prints the medians of the microseconds per
+# operation and of the rate, each with its ratio to the first target. Takes about four minutes per target. Needs Linux.
 # The output is also in bench_loop-cpu.log.
 set -euo pipefail
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -32,7 +32,7 @@ while [ $# -gt 0 ]; do
   shift
 done
 [[ $warm_up,$rounds =~ ^[1-9][0-9]*,[1-9][0-9]*$ ]] || die "--warm-up and --rounds need positive whole numbers"
-[ ${#cases[@]} -gt 0 ] || die "name at least one case; see --help"
+[ ${#cases[@]} -gt 0 ] || die "name at least one target; see --help"
 
 . "$home/bench/lib.sh"
 begin loop-cpu

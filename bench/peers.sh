@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
-# Gets the systems that this one is measured against, and says their versions. Nothing is installed;
-# everything is put below bench/target and bench/peers/*/target, and found there the next time.
+# Gets etcd's programs for benchmarks and tests, and prints their versions. Nothing is installed: they are put in
+# bench/target/peers, and found there the next time.
 #
-#   bench/peers.sh [NAME...]        etcd, etcdctl, go-client, zookeeper, rheakv; default: etcd, zookeeper, rheakv
+#   bench/peers.sh [NAME...]        etcd (the default), etcdctl, go-client
 #
 #   ETCD_BIN, ETCDCTL_BIN   binaries of etcd to take; otherwise the newest of Debian's suites is unpacked
 #              (apt-get, dpkg-deb), or elsewhere the newest that apt offers, whatever its priority
 #
-# ZooKeeper and RheaKV come by Maven, with the profile `peers`. go-client is bench/cloud/clients.go,
-# which is checked and built with the Go and the etcd library of Debian's newest suite.
+# go-client is bench/cloud/clients.go, which is checked and built with the Go and the etcd library of Debian's newest suite.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -83,22 +82,22 @@ build_go_client() (
   go build -o "$peers_home/go-client"
 )
 
-get_by_maven() {
-  if [ -d "$(peer_libraries "$1")" ]; then return; fi
-  command -v mvn >/dev/null || die "no mvn found to get $1 with"
-  echo "getting and building $1 (once, some minutes)" >&2
-  (cd "$home" && mvn -B -q -DskipTests -Ppeers -pl "bench/peers/$1" -am package) || die "$1 was not built"
+version_of() {
+  case $1 in
+    etcd) "$(etcd_binary)" --version | sed -n 's/^etcd Version: //p' ;;
+    etcdctl) "$(etcdctl_binary)" version | sed -n 's/^etcdctl version: //p' ;;
+    go-client) "$peers_home/go-client" version ;;
+  esac
 }
 
 case ${1:-} in -h | --help) usage; exit 0 ;; esac
-if [ $# -eq 0 ]; then set -- etcd zookeeper rheakv; fi
+if [ $# -eq 0 ]; then set -- etcd; fi
 for peer; do
   case $peer in
     etcd) get_etcd etcd etcd-server ETCD_BIN ;;
     etcdctl) get_etcd etcdctl etcd-client ETCDCTL_BIN ;;
     go-client) build_go_client ;;
-    zookeeper | rheakv) get_by_maven "$peer" ;;
     *) die "no such peer: $peer; see --help" ;;
   esac
-  echo "$peer $(system_version "$peer")"
+  echo "$peer $(version_of "$peer")"
 done

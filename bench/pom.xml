@@ -7,11 +7,10 @@
     <version>${revision}</version>
   </parent>
   <artifactId>bench</artifactId>
-  <description>The load generator, and what its figures are made into</description>
+  <description>The clients behind the cases of bench/run</description>
 
   <properties>
-    <main.class>raftkv.bench.Main</main.class>
-    <test.forks>2</test.forks>
+    <main.class>raftkv.bench.WritesMain</main.class>
   </properties>
 
   <dependencies>
@@ -22,18 +21,6 @@
     <dependency>
       <groupId>raftkv</groupId>
       <artifactId>proto</artifactId>
-    </dependency>
-    <!-- For its checker of histories and its plot of elections alone, which need nothing: with log4j on the
-         class path the network library would start it. -->
-    <dependency>
-      <groupId>raftkv</groupId>
-      <artifactId>simulation</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.grpc</groupId>
@@ -62,12 +49,6 @@
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-    </dependency>
-    <!-- Lines of results: see ADR 44. -->
-    <dependency>
-      <groupId>com.google.code.gson</groupId>
-      <artifactId>gson</artifactId>
-      <version>${gson.version}</version>
     </dependency>
     <!-- Only raftkv.bench.clients uses it, so it stays out of the runnable jar. -->
     <dependency>

@@ -48,7 +48,7 @@ nodes=1
 export KV_HEAP=1g
 
 write_all_keys() {
-  quietly "$home/bench/run.sh" --endpoints "$KV_ENDPOINTS" --keys "$keys" --ops "$keys" --warm-up 0 \
+  quietly "$home/bench/run" writes --endpoints "$KV_ENDPOINTS" --keys "$keys" --ops "$keys" --warm-up 0 \
     --value-bytes $value_bytes --in-flight 4
 }
 

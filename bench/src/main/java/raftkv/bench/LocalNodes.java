@@ -1,37 +1,40 @@
 package raftkv.bench;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import raftkv.bench.machine.Launcher;
 import raftkv.bench.machine.Processes;
+import raftkv.bench.pressure.EtcdConnection;
 
 /** Three nodes on this machine with empty data directories, for one measurement. */
 public record LocalNodes(Processes processes, List<Integer> ports) implements AutoCloseable {
   private static final int NODES = 3;
   private static final int FIRST_PORT = 9_101;
   private static final int LAST_PORT = 9_999;
+  private static final Duration FORMATION = Duration.ofSeconds(60);
+  private static final long POLL_MILLIS = 200;
 
   /**
-   * Starts the nodes and returns at once.
+   * Starts the nodes and returns at once. Their data is in {@code bench/target}, until {@link
+   * #close} or the end of this JVM.
    *
    * @param home the source tree with {@code bin/kv-server}
-   * @param parent where to create the data directory, which {@link #close} removes
+   * @param environment further environment variables of the nodes
    */
-  static LocalNodes start(Path home, Path parent) throws IOException {
-    return start(home, parent, Map.of());
-  }
-
-  /** The same, with further environment variables. */
-  public static LocalNodes start(Path home, Path parent, Map<String, String> environment)
-      throws IOException {
-    LocalNodes nodes = new LocalNodes(new Processes(parent, "bench"), freePorts());
+  public static LocalNodes start(Path home, Map<String, String> environment) throws IOException {
+    LocalNodes nodes =
+        new LocalNodes(new Processes(home.resolve("bench/target"), "bench"), freePorts());
+    Runtime.getRuntime().addShutdownHook(new Thread(nodes::close, "bench-stop"));
     try {
       for (int id = 1; id <= NODES; id++) {
         nodes.processes.start(id, nodes.launcher(home, id).environment(environment));
@@ -75,14 +78,23 @@ public record LocalNodes(Processes processes, List<Integer> ports) implements Au
     }
   }
 
-  /** The address of each node. */
-  public List<String> endpoints() {
-    return ports.stream().map(port -> "localhost:" + port).toList();
-  }
-
-  /** The data directory of each node. */
-  List<Path> directories() {
-    return IntStream.rangeClosed(1, NODES).mapToObj(processes::data).toList();
+  /** Waits for a leader that accepts writes, and returns the endpoints with the leader's first. */
+  public List<String> leaderFirst() throws InterruptedException {
+    long deadline = System.nanoTime() + FORMATION.toNanos();
+    CompletionException lastFailure = null;
+    List<String> nodes = new ArrayList<>(ports.stream().map(port -> "localhost:" + port).toList());
+    for (; System.nanoTime() - deadline < 0 && !isAnyGone(); nodes.add(nodes.remove(0))) {
+      try (EtcdConnection node = new EtcdConnection(nodes.get(0))) {
+        node.put("warm-up", ByteString.EMPTY).join();
+        if (node.isLeader().join()) {
+          return nodes;
+        }
+      } catch (CompletionException stillStarting) {
+        lastFailure = stillStarting;
+        Thread.sleep(POLL_MILLIS);
+      }
+    }
+    throw new IllegalStateException("no leader among " + nodes, lastFailure);
   }
 
   /** Whether a node has ended unexpectedly. */

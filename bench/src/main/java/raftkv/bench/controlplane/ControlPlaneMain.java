@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import raftkv.bench.machine.Machine;
 
-/** The program behind {@code bench/control-plane.sh}. */
+/** The program behind {@code bench/run control-plane}. */
 public final class ControlPlaneMain {
   private static final Path LOG = Path.of("bench_control-plane.log");
 
@@ -23,7 +23,7 @@ public final class ControlPlaneMain {
     try {
       settings = Settings.parse(arguments);
     } catch (IllegalArgumentException invalid) {
-      System.err.println("control-plane.sh: " + invalid.getMessage() + "; see --help");
+      System.err.println("control-plane: " + invalid.getMessage() + "; see --help");
       System.exit(2);
       return;
     }

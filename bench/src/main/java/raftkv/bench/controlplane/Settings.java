@@ -10,9 +10,9 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The command line of {@code bench/control-plane.sh}. */
+/** The command line of {@code bench/run control-plane}. */
 @Command(
-    name = "bench/control-plane.sh",
+    name = "bench/run control-plane",
     sortOptions = false,
     showDefaultValues = true,
     abbreviateSynopsis = true,

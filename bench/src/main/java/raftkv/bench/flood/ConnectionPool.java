@@ -20,7 +20,7 @@ import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
-import raftkv.bench.target.Failure;
+import raftkv.bench.load.Failure;
 
 /** Persistent HTTP/1.1 connections to one node, one per request in flight, all on one thread. */
 final class ConnectionPool implements AutoCloseable {
@@ -94,7 +94,7 @@ final class ConnectionPool implements AutoCloseable {
                     if (connected.isSuccess()) {
                       send(request);
                     } else {
-                      finish("", Failure.notApplied("no connection"));
+                      finish("", new Failure("no connection"));
                     }
                   });
     }
@@ -110,13 +110,13 @@ final class ConnectionPool implements AutoCloseable {
       idle.add(this);
       finish(
           response.content().toString(StandardCharsets.UTF_8),
-          status == 200 ? null : Failure.unknown("HTTP " + status));
+          status == 200 ? null : new Failure("HTTP " + status));
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
       idle.remove(this);
-      finish("", Failure.unknown("connection closed"));
+      finish("", new Failure("connection closed"));
     }
 
     @Override

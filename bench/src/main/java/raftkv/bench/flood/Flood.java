@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import raftkv.bench.load.ClosedLoop;
+import raftkv.bench.load.Failure;
 import raftkv.bench.load.Limit;
 import raftkv.bench.load.Recorder;
 import raftkv.bench.pressure.KeyRange;
-import raftkv.bench.target.Failure;
 
 /**
  * A closed loop of the largest transactions on the smallest keys and values. They overwrite the
@@ -50,7 +50,7 @@ record Flood(Protocol protocol, String endpoint, int keys) {
       done.ended(null);
     } else {
       // Not directly, because the next call may fail at once too.
-      sender.timers().execute(() -> done.ended(Failure.unknown(code.name())));
+      sender.timers().execute(() -> done.ended(new Failure(code.name())));
     }
   }
 }

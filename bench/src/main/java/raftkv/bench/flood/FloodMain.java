@@ -18,14 +18,13 @@ import raftkv.bench.LocalNodes;
 import raftkv.bench.grpc.Channels;
 import raftkv.bench.load.Recorder;
 import raftkv.bench.pressure.Bulk;
-import raftkv.bench.pressure.PressureMain;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.GetLimitsRequest;
 import raftkv.proto.kv.v1.Usage;
 
-/** The program behind {@code bench/flood.sh}. */
+/** The program behind {@code bench/run flood}. */
 @Command(
-    name = "bench/flood.sh",
+    name = "bench/run flood",
     showDefaultValues = true,
     sortOptions = false,
     description = {
@@ -90,9 +89,8 @@ public final class FloodMain implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     String options = System.getenv().getOrDefault("KV_JAVA_OPTS", "") + " -Xlog:gc";
     Map<String, String> environment = Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", options);
-    try (LocalNodes nodes = LocalNodes.start(home, home.resolve("bench/target"), environment)) {
-      Runtime.getRuntime().addShutdownHook(new Thread(nodes::close));
-      int keys = fill(PressureMain.leaderFirst(nodes.endpoints()).get(0));
+    try (LocalNodes nodes = LocalNodes.start(home, environment)) {
+      int keys = fill(nodes.leaderFirst().get(0));
       for (int i = 0; i < protocols.size() && !nodes.isAnyGone(); i++) {
         measure(protocols.get(i), nodes, keys);
       }
@@ -136,7 +134,7 @@ public final class FloodMain implements Callable<Integer> {
   private void measure(Protocol protocol, LocalNodes nodes, int keys)
       throws IOException, InterruptedException {
     String name = protocol.name().toLowerCase(Locale.ROOT);
-    String endpoint = PressureMain.leaderFirst(nodes.endpoints()).get(follower ? 1 : 0);
+    String endpoint = nodes.leaderFirst().get(follower ? 1 : 0);
     Recorder.Result result = new Flood(protocol, endpoint, keys).run(inFlight, seconds);
     print(
         "%-8s %,d in flight for %d s: %,.0f transactions/s, failures %s, %d full collections so far",

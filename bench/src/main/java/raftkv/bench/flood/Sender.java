@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.grpc.Channels;
 import raftkv.bench.grpc.Unary;
-import raftkv.bench.target.Failure;
+import raftkv.bench.load.Failure;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 
@@ -24,7 +24,7 @@ public final class Sender implements AutoCloseable {
   /** A node lets a gRPC connection have this many unary calls in flight. */
   private static final int CALLS_PER_CONNECTION = 1_024;
 
-  private static final Failure TOO_MANY_REQUESTS = Failure.unknown("HTTP 429");
+  private static final Failure TOO_MANY_REQUESTS = new Failure("HTTP 429");
 
   private final Channels channels = new Channels();
   private final ConnectionPool http;

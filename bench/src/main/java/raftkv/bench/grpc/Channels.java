@@ -1,7 +1,6 @@
 package raftkv.bench.grpc;
 
 import io.grpc.ManagedChannel;
-import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -18,9 +17,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
-import raftkv.bench.target.Failure;
 
-/** Connections with the settings that every gRPC target has, those of kv-client. */
+/** Connections with the settings of kv-client. */
 public final class Channels implements AutoCloseable {
   private static final int MAX_MESSAGE_BYTES = 4 * 1024 * 1024;
   private static final int CANCEL_TIMEOUT_SECONDS = 60;
@@ -82,14 +80,6 @@ public final class Channels implements AutoCloseable {
     ManagedChannel channel = builder.build();
     channels.add(channel);
     return channel;
-  }
-
-  /**
-   * What a failed call means for a put: a system under test is not believed to have done nothing.
-   */
-  static Failure failure(Throwable thrown) {
-    Status status = Status.fromThrowable(thrown);
-    return Failure.unknown(status.getCode().name());
   }
 
   /** Like {@link #close}, but keeps the thread until the calls in flight are cancelled. */

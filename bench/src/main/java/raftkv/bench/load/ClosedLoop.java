@@ -2,9 +2,7 @@ package raftkv.bench.load;
 
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.bench.target.Failure;
 
 /**
  * Keeps a fixed number of operations in flight: each answer starts the next operation. Latency is
@@ -12,7 +10,7 @@ import raftkv.bench.target.Failure;
  * latency does not predict that of a fixed rate.
  */
 public final class ClosedLoop {
-  /** Starts operations that are not a workload's puts and gets. Thread-safe. */
+  /** Starts operations. Thread-safe. */
   public interface Source {
     /** Starts the next operation. */
     void begin(Ending ending);
@@ -24,37 +22,23 @@ public final class ClosedLoop {
     void ended(@Nullable Failure failure);
   }
 
-  private final Consumer<Operations.Done> operations;
+  private final Source source;
   private final Limit limit;
   private final long start = System.nanoTime();
   private final Recorder recorder = new Recorder(start);
   private final AtomicLong begun = new AtomicLong();
   private final CountDownLatch lanes;
 
-  private ClosedLoop(Consumer<Operations.Done> operations, int inFlight, Limit limit) {
-    this.operations = operations;
+  private ClosedLoop(Source source, int inFlight, Limit limit) {
+    this.source = source;
     this.limit = limit;
     this.lanes = new CountDownLatch(inFlight);
   }
 
   /** Runs until the limit is reached and all operations have ended. */
-  public static Recorder.Result run(Operations operations, int inFlight, Limit limit)
-      throws InterruptedException {
-    return runLanes(operations::begin, inFlight, limit);
-  }
-
-  /** The same for any operations. */
   public static Recorder.Result run(Source source, int inFlight, Limit limit)
       throws InterruptedException {
-    return runLanes(
-        done -> source.begin(failure -> done.done(failure, Operations.Share.MEASURED)),
-        inFlight,
-        limit);
-  }
-
-  private static Recorder.Result runLanes(
-      Consumer<Operations.Done> operations, int inFlight, Limit limit) throws InterruptedException {
-    ClosedLoop loop = new ClosedLoop(operations, inFlight, limit);
+    ClosedLoop loop = new ClosedLoop(source, inFlight, limit);
     for (int lane = 0; lane < inFlight; lane++) {
       loop.sendNext(System.nanoTime());
     }
@@ -71,7 +55,7 @@ public final class ClosedLoop {
     long sent = now;
     while (!limit.isReached(begun.getAndIncrement(), sent - start)) {
       Sending sending = new Sending(sent);
-      operations.accept(sending);
+      source.begin(sending);
       if (!sending.endedAtOnce()) {
         return;
       }
@@ -81,7 +65,7 @@ public final class ClosedLoop {
   }
 
   /** One operation. Only the sending thread uses the mutable fields. */
-  private final class Sending implements Operations.Done {
+  private final class Sending implements Ending {
     private final long sent;
     private final Thread sender = Thread.currentThread();
     private boolean isSent;
@@ -97,9 +81,9 @@ public final class ClosedLoop {
     }
 
     @Override
-    public void done(@Nullable Failure failure, Operations.Share share) {
+    public void ended(@Nullable Failure failure) {
       long now = System.nanoTime();
-      recorder.ended(sent, now, failure, share);
+      recorder.ended(sent, now, failure);
       if (Thread.currentThread() == sender && !isSent) {
         ended = true;
       } else {

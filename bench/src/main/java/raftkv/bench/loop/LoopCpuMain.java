@@ -33,9 +33,9 @@ import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.WatchRequest;
 
 /**
- * The load behind {@code bench/loop-cpu.sh}. It uses etcd's API on the leaders of several clusters,
- * with mutual TLS. A machine's speed can halve within seconds, so the clusters take short turns,
- * and each turn is compared with that of the first cluster in the same round.
+ * The load behind {@code bench/run loop-cpu}. It uses etcd's API on the leaders of several
+ * clusters, with mutual TLS. A machine's speed can halve within seconds, so the clusters take short
+ * turns, and each turn is compared with that of the first cluster in the same round.
  */
 public final class LoopCpuMain {
   private static final int KEYS = 10_000;

@@ -34,19 +34,9 @@ public final class Machine {
     }
   }
 
-  /** Resident memory of a process now, in MiB; 0 if there is no such process. */
-  public static long residentMib(long pid) {
-    return Proc.statusKib(pid, "VmRSS") / KIB_PER_MIB;
-  }
-
   /** Resident memory of a process without mapped files, in MiB; 0 if there is no such process. */
   public static long anonymousMib(long pid) {
     return Proc.statusKib(pid, "RssAnon") / KIB_PER_MIB;
-  }
-
-  /** Peak resident memory of a process, in MiB; 0 if there is no such process. */
-  public static long peakMib(long pid) {
-    return Proc.statusKib(pid, "VmHWM") / KIB_PER_MIB;
   }
 
   private static String fileSystem(Path data) {

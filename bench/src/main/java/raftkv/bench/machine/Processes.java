@@ -47,11 +47,6 @@ public final class Processes implements AutoCloseable {
     }
   }
 
-  /** The process ids, in the order of the servers. */
-  public List<Long> pids() {
-    return processes.stream().map(Process::pid).toList();
-  }
-
   /** Whether a server is running. */
   public boolean isAlive(int id) {
     return processes.get(id - 1).isAlive();

@@ -1,7 +1,6 @@
 /**
- * Measures resources: processor time, memory and written bytes from {@code /proc}, other busy
- * processes, and the speed of the processors. It also starts servers and manages their data
- * directories. It does not depend on loads and targets.
+ * Measures processor time, memory and written bytes, mostly from {@code /proc}. It also starts
+ * servers and manages their data directories. It does not depend on loads.
  */
 @NullMarked
 package raftkv.bench.machine;

@@ -12,15 +12,7 @@ public enum Api {
 
   /** Opens a connection whose calls carry a token, unless that is empty. */
   public Connection connect(String endpoint, String token) {
-    return over(new Calls(endpoint, token, Calls.WINDOW_BYTES));
-  }
-
-  /** Opens a connection that buffers little, for thousands of responses that it does not read. */
-  Connection connectWithSmallWindow(String endpoint) {
-    return over(new Calls(endpoint, "", 16 * 1024));
-  }
-
-  private Connection over(Calls calls) {
+    Calls calls = new Calls(endpoint, token);
     return switch (this) {
       case KV -> new KvConnection(calls);
       case ETCD -> new EtcdConnection(calls);

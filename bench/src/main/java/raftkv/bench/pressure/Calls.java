@@ -19,20 +19,20 @@ final class Calls implements AutoCloseable {
   /** Bounds every wait in this package. */
   static final long TIMEOUT_SECONDS = 60;
 
-  static final int WINDOW_BYTES = 512 * 1024;
+  private static final int WINDOW_BYTES = 512 * 1024;
 
   private final Channels channels = new Channels();
   private final Channel channel;
 
   /** Connects. Every call carries the token, unless that is empty. */
-  Calls(String endpoint, String token, int windowBytes) {
+  Calls(String endpoint, String token) {
     Metadata headers = new Metadata();
     if (!token.isEmpty()) {
       headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
     }
     channel =
         ClientInterceptors.intercept(
-            channels.openForLargeResponses(endpoint, windowBytes),
+            channels.openForLargeResponses(endpoint, WINDOW_BYTES),
             MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 

@@ -43,7 +43,7 @@ public final class EtcdConnection implements Connection {
 
   /** Connects to {@code host:port}. */
   public EtcdConnection(String endpoint) {
-    this(new Calls(endpoint, "", Calls.WINDOW_BYTES));
+    this(new Calls(endpoint, ""));
   }
 
   EtcdConnection(Calls calls) {
@@ -51,7 +51,7 @@ public final class EtcdConnection implements Connection {
   }
 
   /** Whether the node reports that it is the leader. */
-  CompletableFuture<Boolean> isLeader() {
+  public CompletableFuture<Boolean> isLeader() {
     return calls
         .unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
         .thenApply(status -> status.getLeader() == status.getHeader().getMemberId());

@@ -7,9 +7,6 @@ import java.util.Locale;
 
 /** Tables in Markdown, and figures as they stand there: three digits that mean something. */
 public final class Markdown {
-  /** Where nothing was measured. */
-  static final String NOTHING = "–";
-
   private Markdown() {}
 
   /** A heading, and a table with a line for each row. */

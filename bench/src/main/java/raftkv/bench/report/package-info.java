@@ -1,7 +1,4 @@
-/**
- * What is made of results: lines of JSON, and tables in Markdown. Nothing here measures, and
- * nothing here knows a figure that is not in a file.
- */
+/** Percentiles, and tables in Markdown. Nothing here measures. */
 @NullMarked
 package raftkv.bench.report;
 

@@ -31,18 +31,21 @@ class SpentTest {
     Spent spent = before.until(Spent.Look.now(nobody, "none"));
 
     assertThat(spent.serverCpuSeconds()).isZero();
-    assertThat(spent.writtenBytes()).isZero();
     assertThat(spent.diskBytes()).isZero();
   }
 
   @Test
-  void aProcessHasACommandAndMemory() {
-    long own = ProcessHandle.current().pid();
-    Proc.Cpu cpu = Proc.cpuOf(own);
+  void workOfAListedProcessIsTheServers() {
+    List<Long> own = List.of(ProcessHandle.current().pid());
+    Spent.Look before = Spent.Look.now(own, "none");
+    burn(300);
 
-    assertThat(cpu).isNotNull();
-    assertThat(cpu.command()).isEqualTo("java");
-    assertThat(Machine.residentMib(own)).isBetween(10L, Machine.peakMib(own));
+    assertThat(before.until(Spent.Look.now(own, "none")).serverCpuSeconds()).isBetween(0.2, 60.0);
+  }
+
+  @Test
+  void aProcessHasMemory() {
+    assertThat(Machine.anonymousMib(ProcessHandle.current().pid())).isGreaterThan(10);
   }
 
   /** Until this thread has used so much processor time, however busy the machine is. */

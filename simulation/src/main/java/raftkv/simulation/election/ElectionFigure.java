@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import raftkv.simulation.election.ElectionSetting.Style;
 
-/** The program behind {@code bench/elections.sh}: Figure 16 of the Raft paper with this core. */
+/** The program behind {@code bench/run elections}: Figure 16 of the Raft paper with this core. */
 public final class ElectionFigure {
   private static final int[][] UPPER = {
     {150, 150}, {150, 151}, {150, 155}, {150, 175}, {150, 200}, {150, 300}
