@@ -10,7 +10,6 @@
 #
 # Each target gets a cluster of three nodes, and the clusters take turns. Prints the medians of the microseconds per
 # operation and of the rate, each with its ratio to the first target. Takes about four minutes per target. Needs Linux.
-# The output is also in bench_loop-cpu.log.
 set -euo pipefail
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
 . "$home/bin/find-java.sh"
@@ -34,8 +33,15 @@ done
 [[ $warm_up,$rounds =~ ^[1-9][0-9]*,[1-9][0-9]*$ ]] || die "--warm-up and --rounds need positive whole numbers"
 [ ${#cases[@]} -gt 0 ] || die "name at least one target; see --help"
 
-. "$home/bench/lib.sh"
-begin loop-cpu
+. "$home/e2e/lib/cluster.sh"
+keep=no
+# Beside the sources, because TMPDIR may be in memory.
+mkdir -p "$home/bench/target"
+work=$(mktemp -d "$home/bench/target/loop-cpu.XXXXXX")
+trap finish EXIT
+trap 'exit 130' INT TERM
+build_if_missing
+say "machine: $(sed -n 's/^model name.*: //p' /proc/cpuinfo | sed -n 1p), $(nproc) cores, $(uname -sr)"
 find_java
 find_jar bench
 certs=$work/certs

@@ -13,6 +13,8 @@ die() {
 # require_count OPTION VALUE
 require_count() { [[ $2 =~ ^[1-9][0-9]{0,5}$ ]] || die 2 "$1 needs a positive whole number, not '$2'"; }
 
+ratio_of() { awk -v a="$1" -v b="$2" 'BEGIN {printf "%.3f", a / b}'; }
+
 # --- programs
 
 # find_programs NAME PACKAGES PROGRAM...: if a program is not on the PATH, installs the packages into

@@ -31,7 +31,7 @@ import raftkv.state.model.RaiseLevel;
 import raftkv.storage.snapshot.BackupBytes;
 
 /**
- * For {@code bench/restore.sh}: writes a copy of an archive that took every file, after days of one
+ * For {@code e2e/large-restore}: writes a copy of an archive that took every file, after days of one
  * write a second. It encodes the segments itself, because the archiver's two fsyncs for each would
  * take hours.
  */

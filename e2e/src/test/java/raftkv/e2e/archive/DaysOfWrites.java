@@ -7,9 +7,9 @@ import java.util.Map;
 import raftkv.archive.ArchiveWriter;
 
 /**
- * For {@code bench/archive-copy.sh}: {@code DaysOfWrites DIRECTORY DAYS DELETES} archives one write
- * a second with the default options, and copies it to a bucket whose requests take 20 ms. DELETES
- * is {@code false} if the bucket forbids deletions. It saves the objects in {@code DIRECTORY/copy},
+ * For {@code e2e/archive-copy}: {@code DaysOfWrites DIRECTORY DAYS DELETES} archives one write a
+ * second with the default options, and copies it to a bucket whose requests take 20 ms. DELETES is
+ * {@code false} if the bucket forbids deletions. It saves the objects in {@code DIRECTORY/copy},
  * and prints the last index, the number of objects, the requests per day and the greatest lag in
  * milliseconds.
  *

@@ -1,4 +1,4 @@
-package raftkv.bench.migration;
+package raftkv.e2e.migration;
 
 import raftkv.bench.grpc.Channels;
 

@@ -1,4 +1,4 @@
-package raftkv.bench.migration;
+package raftkv.e2e.migration;
 
 import java.util.List;
 import java.util.Locale;

@@ -1,4 +1,4 @@
-package raftkv.bench.migration;
+package raftkv.e2e.migration;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
