@@ -1,4 +1,4 @@
-"""Simulated machines: each has a slow volume, a network namespace on a shared wire, and cgroups."""
+"""Simulated machines: each has a slow volume, a network namespace on a shared wire, and cgroups if it has limits."""
 
 import contextlib
 import ctypes
@@ -15,6 +15,8 @@ from typing import NamedTuple
 NEW_MOUNTS, NEW_NETWORK = 0x20000, 0x40000000
 LOOP_ADD, LOOP_REMOVE = 0x4C80, 0x4C81
 VOLUME_GIB = 20
+CGROUPS = Path("/sys/fs/cgroup")
+CPU_PERIOD_MICROS = 100_000
 libc = ctypes.CDLL(None)
 
 
@@ -38,14 +40,34 @@ def run(*command: object) -> str:
 @contextlib.contextmanager
 def isolated() -> Generator[Path]:
     """Hides this process from the machine's network and mounts, and yields a directory with the C programs."""
-    if libc.unshare(NEW_MOUNTS | NEW_NETWORK) != 0 or not Path("/sys/fs/cgroup/memory").is_dir():
-        raise SystemExit("needs root, and cgroup v1")
+    if libc.unshare(NEW_MOUNTS | NEW_NETWORK) != 0:
+        raise SystemExit("needs root")
     run("mount", "--make-rprivate", "/")
     with tempfile.TemporaryDirectory(prefix="cloud") as work:
         for program, libraries in ("disk", []), ("wire", []), ("load", ["-lssl", "-lcrypto"]):
             source = Path(__file__).with_name(f"{program}.c")
             run("gcc", "-O1", "-o", f"{work}/{program}", source, "-lm", *libraries)
         yield Path(work)
+
+
+def has_cgroup_v2() -> bool:
+    """Whether /sys/fs/cgroup is the single hierarchy of v2. With v1, it has a directory for each controller."""
+    return (CGROUPS / "cgroup.controllers").exists()
+
+
+def parent_cgroup(controller: str) -> Path:
+    """Returns a cgroup whose children can be limited by this controller."""
+    if has_cgroup_v2():
+        # Only the root may have both processes and children with limits, so this process's own cgroup will not do.
+        enabled = CGROUPS / "cgroup.subtree_control"
+        if controller not in enabled.read_text().split():
+            enabled.write_text(f"+{controller}")
+        return CGROUPS
+    for line in Path("/proc/self/cgroup").read_text().splitlines():
+        _, controllers, own = line.split(":", 2)
+        if controller in controllers.split(","):
+            return CGROUPS / controller / own.lstrip("/")
+    raise FileNotFoundError("it is not mounted")
 
 
 class Device:
@@ -79,7 +101,9 @@ class Host:
         self.network = self.home / "network"
         self._connect(undo, wire, mtu)
         self.disk = self._attach_volume(undo, work)
-        self.cgroups = {kind: self._add_cgroup(undo, kind) for kind in ("cpu", "memory")}
+        self._cgroups: set[Path] = set()
+        # Entered now, so that the cgroups are removed after the cluster has stopped its nodes.
+        self._undo_cgroups = undo.enter_context(contextlib.ExitStack())
 
     def _connect(self, undo: contextlib.ExitStack, wire: Device, mtu: int) -> None:
         device = f"w{self.number}"
@@ -130,12 +154,16 @@ class Host:
                 return f"loop{number}"
         raise AssertionError
 
-    def _add_cgroup(self, undo: contextlib.ExitStack, kind: str) -> Path:
-        entries = (line.split(":") for line in Path("/proc/self/cgroup").read_text().split())
-        own = next(path for _, kinds, path in entries if kind in kinds.split(","))
-        cgroup = Path(f"/sys/fs/cgroup/{kind}{own}/{self.home.name}")
-        cgroup.mkdir()
-        undo.callback(cgroup.rmdir)
+    def _cgroup(self, controller: str) -> Path:
+        """Creates it at the first use. With v2, all controllers share one."""
+        try:
+            cgroup = parent_cgroup(controller) / self.home.name
+            if cgroup not in self._cgroups:
+                cgroup.mkdir()
+                self._undo_cgroups.callback(cgroup.rmdir)
+                self._cgroups.add(cgroup)
+        except OSError as error:
+            raise SystemExit(f"this case needs a cgroup with the {controller} controller: {error}") from error
         return cgroup
 
     def run(self, *command: object) -> str:
@@ -143,8 +171,8 @@ class Host:
         return run("nsenter", f"--net={self.network}", *command)
 
     def within_limits(self, *command: object) -> list[str]:
-        """Returns a command line that runs in this host's network and cgroups."""
-        enter = "".join(f"echo $$ >{cgroup}/cgroup.procs; " for cgroup in self.cgroups.values())
+        """Returns a command line that runs in this host's network, and within the limits that were set before."""
+        enter = "".join(f"echo $$ >{cgroup}/cgroup.procs; " for cgroup in self._cgroups)
         return ["sh", "-ec", enter + 'exec "$@"', "sh", "nsenter", f"--net={self.network}", *map(str, command)]
 
     def adopt_thread(self) -> None:
@@ -154,10 +182,15 @@ class Host:
                 raise RuntimeError("cannot enter the network namespace")
 
     def limit_cpu(self, cores: float) -> None:
-        (self.cgroups["cpu"] / "cpu.cfs_quota_us").write_text(str(int(cores * 100_000)))
+        quota = int(cores * CPU_PERIOD_MICROS)
+        if has_cgroup_v2():
+            (self._cgroup("cpu") / "cpu.max").write_text(f"{quota} {CPU_PERIOD_MICROS}")
+        else:
+            (self._cgroup("cpu") / "cpu.cfs_quota_us").write_text(str(quota))
 
     def limit_memory(self, mib: int) -> None:
-        (self.cgroups["memory"] / "memory.limit_in_bytes").write_text(str(mib << 20))
+        setting = "memory.max" if has_cgroup_v2() else "memory.limit_in_bytes"
+        (self._cgroup("memory") / setting).write_text(str(mib << 20))
 
     def set_speed(self, speed: Speed) -> None:
         self.disk.ask("set", *speed)

@@ -239,7 +239,7 @@ def upgrade(session: Session) -> None:
 
 @contextlib.contextmanager
 def busy_threads(cluster: Cluster, count: int) -> Generator[None]:
-    """Runs them in the nodes' cgroups, where they compete with each thread of a node."""
+    """Runs them within the nodes' limits, if there are any, so that they compete with each thread of a node."""
     hosts = [cluster.nodes[number % len(cluster.nodes)].host for number in range(count)]
     spinners = [subprocess.Popen(host.within_limits("sh", "-c", "while :; do :; done")) for host in hosts]
     try:

@@ -9,6 +9,12 @@ LAB=${LAB:-$home/target/lab}
 cache=$LAB/cache
 work=$LAB/$lab
 gateway=10.77.0.1
+# A machine's first command. It refuses to manage the host's root cgroup, which in v1 is the only one with release_agent,
+# and in v2 the only one without cgroup.type.
+# shellcheck disable=SC2034 # for the callers
+boot_systemd=(sh -ec 'cd /sys/fs/cgroup
+  if [ -e cgroup.controllers ]; then test -e cgroup.type; else test ! -e cpu/release_agent; fi
+  cd; exec /lib/systemd/systemd')
 
 cannot_run() {
   echo "${0##*/}: the lab cannot run here: $*" >&2
@@ -24,8 +30,8 @@ require() {
 # Checks that a lab can run, and downloads the machines' Debian 12 into the cache, unless it is there.
 lab_prepare() {
   [ "$(id -u)" = 0 ] || cannot_run "it needs root"
-  [ -w /sys/fs/cgroup/cpu/tasks ] && [ -w /sys/fs/cgroup/unified/cgroup.procs ] ||
-    cannot_run "it needs writable cgroups in the hybrid (v1) layout"
+  [ -w /sys/fs/cgroup/cgroup.procs ] || { [ -w /sys/fs/cgroup/cpu/tasks ] && [ -w /sys/fs/cgroup/unified/cgroup.procs ]; } ||
+    cannot_run "it needs writable cgroups: v2, or v1 in the hybrid layout"
   require ip nsenter unshare python3 openssl
   unshare --mount --net --pid --fork true 2>/dev/null || cannot_run "it may not create namespaces"
   mkdir -p "$cache"
@@ -134,7 +140,8 @@ machine_create() {
 }
 
 # machine_start NAME CGROUP_MOUNT_TYPE COMMAND...
-# /sys and /proc/sys are read-only, and the machine cannot set the clock. Its cgroups are below those of the caller.
+# /sys and /proc/sys are read-only, and the machine cannot set the clock. It gets cgroups of its own. The mount type
+# `cgroup` gives it the host's version, and `cgroup2` always v2.
 machine_start() {
   local dir=$work/machines/$1
   python3 - "$dir" "$lab" "$work/shared" "$cache/tools" "$@" >"$dir/config.json" <<'END'

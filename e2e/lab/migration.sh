@@ -61,8 +61,7 @@ host() {
     printf 'StrictHostKeyChecking no\nLogLevel error\nHost cp2\nHostName 10.77.0.12\nHost cp3\nHostName 10.77.0.13\n' >root/.ssh/config
     echo DefaultEnvironment=KV_JAVA_OPTS=-XX:TieredStopAtLevel=1 >>etc/systemd/system.conf
     for unit in containerd.service getty.target timers.target e2scrub_reap.service; do ln -sf /dev/null etc/systemd/system/\$unit; done"
-  # Only the host's root cgroup has this file.
-  machine_start "cp$1" cgroup sh -ec 'test ! -e /sys/fs/cgroup/cpu/release_agent; exec /lib/systemd/systemd'
+  machine_start "cp$1" cgroup "${boot_systemd[@]}"
   await 300 on "cp$1" systemctl is-active multi-user.target
   on "cp$1" dpkg --install raftkv.deb >/dev/null
 }
