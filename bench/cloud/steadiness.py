@@ -1,16 +1,23 @@
 """Cases that count elections and failures. Those with little load run all systems at the same time."""
 
 import contextlib
+import math
+import os
+import re
 import signal
 import subprocess
 import time
 from collections.abc import Callable, Generator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 from functools import partial
 
 from cluster import KEY, ZONES_MS, Cluster, Node, Result, each, seconds_until, together
 from hardware import GP3, Speed
 from session import Session
+
+# The timeouts of raft-kv with its default settings (ADR 43).
+HEARTBEAT_MS, TIMEOUT_MS, LONGEST_TIMEOUT_MS = 50, 300, 3000
+LATENESS_FACTOR = 8
 
 
 def is_calm(cluster: Cluster) -> bool:
@@ -27,6 +34,15 @@ def settle(cluster: Cluster) -> None:
 
     if seconds_until(load_is_calm, 180) > 200:
         raise RuntimeError(f"{cluster.name} keeps longer election timeouts; is the machine busy?")
+
+
+def elections(cluster: Cluster) -> int:
+    """Counts those that were won so far. Terms would also count split votes, so one election can take several."""
+    logs = (log.read_text(errors="replace") for log in cluster.logs.glob(f"{cluster.name}-*.log"))
+    won = sum(len(re.findall("elected leader for term|became leader at term", log)) for log in logs)
+    if not won:
+        raise RuntimeError(f"the logs of {cluster.name} do not even show its first election")
+    return won
 
 
 def undisturbed(session: Session, cluster: Cluster, name: str, *loads: Callable[[], Result]) -> list[Result]:
@@ -100,7 +116,21 @@ def join(cluster: Cluster, *options: str) -> float:
 
 
 def lossy(session: Session) -> None:
-    """Voters on three continents: 160 ms with 1% loss, and then 400 ms."""
+    """Voters on three continents: 160 ms with 1% loss, and then 400 ms, where the leader is also killed."""
+    # ADR 112 promises that no round trip is too long to elect and keep a leader. But a stall of the links to both
+    # followers looks like silence. Retransmissions cause that a few times an hour, and so can a jump in latency,
+    # until TCP has adapted. Requests may fail during such an election, but not otherwise, and no lease may be lost.
+    rate = 20
+    failures_per_election = 3 * rate
+
+    def puts(cluster: Cluster, name: str, seconds: int, allowed_elections: int) -> Result:
+        before = elections(cluster)
+        result = cluster.follower().load("put", seconds, size=1024, rate=rate)
+        cluster.leader()  # lets an election end, so that it counts together with its failures
+        count = elections(cluster) - before
+        session.record(cluster, f"{name}: elections", count, at_most=allowed_elections)
+        session.record(cluster, f"{name}: failed requests", result.failed, at_most=count * failures_per_election)
+        return result
 
     def run(cluster: Cluster) -> None:
         settle(cluster)
@@ -108,18 +138,22 @@ def lossy(session: Session) -> None:
         for round_trip, loss, seconds in (160, 1, session.seconds), (400, 0, 15):
             name = f"{round_trip} ms, {loss}% loss"
             with lease_held(session, cluster, name, lambda: node):
-                # A jump in latency stalls all links at once, until TCP has adapted. That may cause an election.
-                term = cluster.term()
                 cluster.set_network(round_trip, loss)
-                jump = node.load("put", 5, size=1024, rate=20)
-                session.record(cluster, f"{name}: new terms at the jump", cluster.term() - term)
-                session.record(cluster, f"{name}: failed requests at the jump", jump.failed, at_most=0)
-                load = partial(cluster.follower().load, "put", seconds, size=1024, rate=20)
-                [puts] = undisturbed(session, cluster, name, load)
-            session.record(cluster, f"{name}: put on a follower, p50 ms", puts.p50_ms)
+                puts(cluster, f"{name}, at the jump", 5, allowed_elections=2)
+                steady = puts(cluster, name, seconds, allowed_elections=math.ceil(seconds / 100) if loss else 0)
+            session.record(cluster, f"{name}: put on a follower, p50 ms", steady.p50_ms)
         lease = {"ID": node.post("/v3/lease/grant", {"TTL": 5})["ID"]}
         expiry = seconds_until(lambda: node.post("/v3/lease/timetolive", lease).get("TTL") == "-1", 30)
         session.record(cluster, "400 ms: a lease of 5 s expires, s", expiry, at_most=15)
+        # Both the votes and the new leader's first responses take longer than an election timeout.
+        survivor = cluster.follower()
+        cluster.leader().stop()
+        first_put = seconds_until(partial(survivor.post, "/v3/kv/put", KEY), 60)
+        session.record(cluster, "400 ms, leader killed: first put, s", first_put, at_most=60)
+        term = cluster.term()
+        failed = survivor.load("put", 10, size=1024, rate=rate).failed
+        session.record(cluster, "400 ms, new leader: new terms", cluster.term() - term, at_most=0)
+        session.record(cluster, "400 ms, new leader: failed requests", failed, at_most=0)
 
     with session.clusters(mtu=1500) as clusters:
         each(clusters, run)
@@ -250,22 +284,58 @@ def busy_threads(cluster: Cluster, count: int) -> Generator[None]:
             spinner.wait()
 
 
+def lateness_and_timeout_ms(node: Node) -> tuple[float, float] | None:
+    """Takes both from one response. Returns None if the node is too busy to respond."""
+    text = node._request("GET", "/metrics", None, 5)  # pyright: ignore[reportPrivateUsage]
+    metrics = dict(re.findall(r"^raftkv_(\w+)_seconds (.*)$", text, re.MULTILINE))
+    return (float(metrics["loop_lateness"]) * 1000, float(metrics["election_timeout"]) * 1000) if metrics else None
+
+
+def record_timeouts(session: Session, cluster: Cluster, name: str, samples: list[tuple[float, float]]) -> None:
+    """A peer's lateness can lengthen a timeout further, so a node's own gives only a lower bound."""
+    late = [(lateness, timeout) for lateness, timeout in samples if lateness > HEARTBEAT_MS + 1]
+    too_short = sum(
+        round(timeout) < min(LONGEST_TIMEOUT_MS, int(TIMEOUT_MS + LATENESS_FACTOR * (lateness - HEARTBEAT_MS)))
+        for lateness, timeout in late
+    )
+    session.record(cluster, f"{name}: no loop was late, so nothing was tested", int(not late), at_most=0)
+    session.record(cluster, f"{name}: samples of a late loop", len(late))
+    session.record(cluster, f"{name}: of those, with too short a timeout", too_short, at_most=0)
+    longest = max((round(timeout) for _, timeout in samples), default=0)
+    session.record(cluster, f"{name}: longest election timeout, ms", longest, at_most=LONGEST_TIMEOUT_MS)
+
+
 def starved(session: Session) -> None:
-    """Nodes start with a quota of a quarter core. Then they have no quota, but run beside 40 busy threads."""
+    """Nodes start with a quota of a quarter core. Then they have no quota, but run beside 20 busy threads a core."""
+    # ADR 43 promises timeouts that grow with a loop's lateness, not the end of all elections: a single long pause may
+    # cost one, and a late leader may hand over once a minute. Without the longer timeouts, it counted three a minute.
+
+    def puts(cluster: Cluster, name: str, seconds: int, rate: int, threads: int) -> list[tuple[float, float]]:
+        before, node = elections(cluster), cluster.follower()
+        samples: list[tuple[float, float]] = []
+        with busy_threads(cluster, threads), ThreadPoolExecutor(1) as pool:
+            load = pool.submit(node.load, "put", seconds, size=1024, rate=rate)
+            while threads and not cluster.system.is_etcd and not wait([load], 5).done:
+                samples += filter(None, map(lateness_and_timeout_ms, cluster.nodes))
+            result = load.result()
+        session.record(cluster, f"{name}: elections", elections(cluster) - before, at_most=math.ceil(seconds / 60))
+        session.record(cluster, f"{name}: puts, p99 ms", result.p99_ms)
+        # A cluster that stays without a leader has no elections either.
+        session.record(cluster, f"{name}: longest pause, s", result.gap_ms / 1000, at_most=15)
+        return samples
+
     for system in session.systems:
         with session.cluster(system) as cluster:
             for node in cluster.nodes:
                 node.host.limit_cpu(0.25)
                 node.host.limit_memory(2048)
             cluster.start()
-            for name, seconds, threads in ("a quarter core", 20, 0), ("40 busy threads", session.seconds, 40):
-                term = cluster.term()
-                with busy_threads(cluster, threads):
-                    puts = cluster.follower().load("put", seconds, size=1024, rate=20 if threads else 200)
-                session.record(cluster, f"{name}: new terms", cluster.term() - term, at_most=1)
-                session.record(cluster, f"{name}: puts, p99 ms", puts.p99_ms)
-                for node in cluster.nodes:
-                    node.host.limit_cpu(1000)
+            puts(cluster, "a quarter core", 20, rate=200, threads=0)
+            for node in cluster.nodes:
+                node.host.limit_cpu(1000)
+            samples = puts(cluster, "busy threads", session.seconds, rate=20, threads=20 * len(os.sched_getaffinity(0)))
+            if not system.is_etcd:
+                record_timeouts(session, cluster, "busy threads", samples)
 
 
 def memory(session: Session) -> None:
