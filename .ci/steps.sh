@@ -1,4 +1,4 @@
-# Sourced by .ci/run and .ci/release, not run. A step either passes or ends the script: nothing is skipped.
+# Sourced by .ci/run, .ci/release and .ci/lint, not run. A step either passes or ends the script: nothing is skipped.
 # shellcheck shell=bash disable=SC2034 # shares variables with its callers
 
 step_name=
@@ -96,6 +96,19 @@ find_java25() {
 }
 
 # --- builds and tests
+
+# The linters of everything but Java. Sets buf to the path of that program.
+lint_other_languages() {
+  install_cloud_compiler
+  from_debian shellcheck=shellcheck cppcheck=cppcheck npm=npm
+  from_conda target/actionlint actionlint
+  buf=$(.ci/install-buf)
+  e2e/languages --tools
+  .ci/shellcheck
+  target/actionlint/bin/actionlint
+  "$buf" lint
+  bench/cloud/lint
+}
 
 # Runs a command whose Maven calls reuse the generated code, the runnable jars and their class archives.
 without_rebuild() {

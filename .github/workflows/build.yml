@@ -1,4 +1,4 @@
-# The README's test command on each platform and JDK that it supports. The gate, .ci/run, needs root on Debian.
+# The README's test command on each platform and JDK that it supports, and the linters. The gate, .ci/run, needs root on Debian.
 name: build
 
 on:
@@ -26,3 +26,17 @@ jobs:
           java-version: ${{ matrix.java }}
           cache: maven
       - run: mvn -B verify
+
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+          cache: maven
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo apt-get -q update && sudo apt-get -q -y install shellcheck cppcheck libssl-dev
+      - run: .ci/lint
