@@ -6,6 +6,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.DirectoryNotForced;
@@ -19,14 +20,16 @@ import raftkv.ports.DiskFile;
 public final class ReadOnlyDisk implements Disk {
   private final Path directory;
   private final IntConsumer onRead;
+  private final Function<Path, String> names;
 
   /** Creates the disk; the directory need not exist. */
   public ReadOnlyDisk(Path directory) {
-    this(directory, bytes -> {});
+    this(directory, bytes -> {}, Path::toString);
   }
 
-  /** Also reports the size of each read. */
-  public ReadOnlyDisk(Path directory, IntConsumer onRead) {
+  /** Also reports the size of each read, and gives files other names in messages. */
+  public ReadOnlyDisk(Path directory, IntConsumer onRead, Function<Path, String> names) {
+    this.names = names;
     this.onRead = onRead;
     this.directory = directory.toAbsolutePath().normalize();
   }
@@ -49,7 +52,7 @@ public final class ReadOnlyDisk implements Disk {
 
   @Override
   public String describe(String name) {
-    return directory.resolve(name).toString();
+    return names.apply(directory.resolve(name));
   }
 
   @Override

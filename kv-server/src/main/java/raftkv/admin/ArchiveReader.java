@@ -16,6 +16,7 @@ import raftkv.archive.ArchiveException;
 import raftkv.archive.Base;
 import raftkv.archive.Chain;
 import raftkv.archive.Mark;
+import raftkv.archive.Problem;
 import raftkv.archive.Segment;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -68,8 +69,8 @@ final class ArchiveReader {
         return query.ask(archive);
       } catch (ArchiveException damage) {
         if (!suspects.add(damage.fileName())) {
-          throw new StorageFailure(
-              RestorePoint.exitCode(damage.problem()), damage.problem().message(), damage);
+          Problem problem = damage.problem(archive::nameOf);
+          throw new StorageFailure(RestorePoint.exitCode(problem), problem.message(), damage);
         }
         surveyAgain();
       }
@@ -181,7 +182,7 @@ final class ArchiveReader {
 
   static String summary(Archive archive) throws IOException {
     if (archive.chains().isEmpty()) {
-      return "has no base, only log such as " + archive.log().get(0).path();
+      return "has no base, only log such as " + archive.nameOf(archive.log().get(0).path());
     }
     String indexes =
         "indexes " + archive.chains().get(0).base().index() + " to " + archive.endIndex();
@@ -191,7 +192,9 @@ final class ArchiveReader {
           + (last == null
               ? ", no write with a time after its base"
               : ", newest write at " + RestorePoint.timeOf(last) + " or earlier");
-    } catch (ArchiveException | StorageFailure unreadable) {
+    } catch (ArchiveException damaged) {
+      return indexes + "; " + damaged.problem(archive::nameOf).message();
+    } catch (StorageFailure unreadable) {
       return indexes + "; " + unreadable.getMessage();
     }
   }

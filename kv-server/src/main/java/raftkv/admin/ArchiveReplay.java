@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.archive.ArchiveException;
 import raftkv.archive.Chain;
 import raftkv.archive.Mark;
+import raftkv.archive.Problem;
 import raftkv.archive.Segment;
 import raftkv.errors.ExitCode;
 import raftkv.errors.MalformedEntry;
@@ -40,6 +41,7 @@ final class ArchiveReplay implements AutoCloseable {
 
   private final KvStateMachine machine = new KvStateMachine();
   private final Chain chain;
+  private final Progress progress;
   private final long target;
   private final long newest;
   private final ScratchFile scratch;
@@ -61,7 +63,9 @@ final class ArchiveReplay implements AutoCloseable {
     private static final long serialVersionUID = 1L;
   }
 
-  private ArchiveReplay(Chain chain, long target, long newest, Path scratchDirectory) {
+  private ArchiveReplay(
+      Chain chain, long target, long newest, Path scratchDirectory, Progress progress) {
+    this.progress = progress;
     this.chain = chain;
     this.target = target;
     this.newest = newest;
@@ -77,12 +81,12 @@ final class ArchiveReplay implements AutoCloseable {
   static ArchiveReplay run(
       Chain chain, long target, long newest, Path scratchDirectory, Progress progress)
       throws IOException {
-    ArchiveReplay replay = new ArchiveReplay(chain, target, newest, scratchDirectory);
+    ArchiveReplay replay = new ArchiveReplay(chain, target, newest, scratchDirectory, progress);
     boolean done = false;
     try {
-      replay.applyLog(replay.loadBase(progress), progress);
+      replay.applyLog(replay.loadBase());
       if (replay.state == null && target != NO_TARGET) {
-        replay.returnToTarget(progress);
+        replay.returnToTarget();
       }
       done = true;
       return replay;
@@ -100,7 +104,7 @@ final class ArchiveReplay implements AutoCloseable {
         .sum();
   }
 
-  private Replay loadBase(Progress progress) {
+  private Replay loadBase() {
     Path file = chain.base().path().toAbsolutePath();
     progress.begin("loading " + file.getFileName(), chain.base().sizeBytes());
     long startNanos = progress.nowNanos();
@@ -117,7 +121,7 @@ final class ArchiveReplay implements AutoCloseable {
     return replay;
   }
 
-  private void applyLog(Replay replay, Progress progress) throws IOException {
+  private void applyLog(Replay replay) throws IOException {
     progress.begin("replaying the log", logBytes());
     try {
       chain.replay(
@@ -141,17 +145,17 @@ final class ArchiveReplay implements AutoCloseable {
     } catch (ArchiveException changed) {
       // Files after the wanted entries were not checked, and could only have confirmed them.
       if (replay.last().index() < newest) {
-        throw new StorageFailure(
-            RestorePoint.exitCode(changed.problem()), changed.problem().message(), changed);
+        Problem problem = changed.problem(progress::nameOf);
+        throw new StorageFailure(RestorePoint.exitCode(problem), problem.message(), changed);
       }
     }
   }
 
   /** The first pass has compared the hashes. */
-  private void returnToTarget(Progress progress) throws IOException {
+  private void returnToTarget() throws IOException {
     machine.release();
     scratch.clear();
-    Replay replay = loadBase(progress);
+    Replay replay = loadBase();
     progress.begin("replaying the log again, up to index " + target, 0);
     chain.replay(
         target,
@@ -228,7 +232,8 @@ final class ArchiveReplay implements AutoCloseable {
             .orElse(chain.base().path());
     return new StorageFailure(
         ExitCode.DAMAGED,
-        (file + ": " + what + " at index " + index + "; the log is verified up to index ")
+        (progress.nameOf(file) + ": " + what + " at index " + index)
+            + "; the log is verified up to index "
             + (confirmedIndex + ", and can be used if you move this file out of the archive"));
   }
 

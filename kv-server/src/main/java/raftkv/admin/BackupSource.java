@@ -55,12 +55,13 @@ record BackupSource(
           ExitCode.UNAVAILABLE, source + " is not a regular file: save the backup to one first");
     }
     if (Files.size(source) == 0) {
-      throw new StorageFailure(ExitCode.DAMAGED, source + " is empty: save or copy it again");
+      throw new StorageFailure(
+          ExitCode.DAMAGED, progress.nameOf(source) + " is empty: save or copy it again");
     }
     if (!recognizes(source, progress)) {
       throw new StorageFailure(
           ExitCode.DAMAGED,
-          source
+          progress.nameOf(source)
               + " has an invalid snapshot header: it is neither a backup nor an etcd snapshot, or its first bytes are damaged");
     }
     Path file = source.toAbsolutePath();

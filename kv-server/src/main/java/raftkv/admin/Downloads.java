@@ -2,7 +2,6 @@ package raftkv.admin;
 
 import java.io.File;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -27,13 +26,13 @@ import raftkv.bucket.ObjectStore;
 import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
-import raftkv.os.LineFeeds;
 import raftkv.storage.io.IoCause;
 import raftkv.storage.io.QuietCleanup;
 
 /**
  * Lets one run of a tool read an {@code s3://} URL like a path. The objects that it reads are
  * downloaded into a scratch directory with the bucket's layout, which is deleted at the end.
+ * Messages name the objects, through {@link Progress#nameOf}.
  *
  * <p>A failure of the bucket ends the tool. It is never taken for a missing or damaged file,
  * because an older state would then be offered. Only an object that the result does not depend on
@@ -136,19 +135,9 @@ final class Downloads implements AutoCloseable {
     store.reportRetries(progress::note);
     Copy opened = new Copy(store, url, scratch, progress);
     copy = opened;
+    progress.nameFilesBy(opened::nameOf);
     atExit.accept(this::close);
     return opened;
-  }
-
-  /** A stream whose lines name the objects instead of their downloads. */
-  PrintStream naming(PrintStream stream) {
-    return new LineFeeds(stream) {
-      @Override
-      public void println(@Nullable String line) {
-        Copy from = copy;
-        stream.println(from == null || line == null ? line : from.withUrls(line));
-      }
-    };
   }
 
   @Override
@@ -330,12 +319,12 @@ final class Downloads implements AutoCloseable {
       return backup.compareTo(FileName.datedBackup(time)) > 0;
     }
 
-    private String withUrls(String line) {
-      String text = line;
-      for (String id : clusterIds) {
-        text = text.replace(directory.resolve(id) + File.separator, root.child(id) + "/");
+    /** The URL of a download, and the path of any other file. */
+    private String nameOf(Path path) {
+      if (!path.startsWith(directory)) {
+        return path.toString();
       }
-      return text.replace(directory + File.separator, root + "/");
+      return root + "/" + directory.relativize(path).toString().replace(File.separatorChar, '/');
     }
 
     /** One cluster's objects. */
@@ -349,6 +338,11 @@ final class Downloads implements AutoCloseable {
       @Override
       public String clusterId() {
         return id;
+      }
+
+      @Override
+      public String nameOf(Path path) {
+        return Copy.this.nameOf(path);
       }
 
       Path path() {

@@ -109,7 +109,8 @@ final class ExportEtcdTool {
     ForeignInput.reject(input, progress);
     if (EtcdSource.recognizes(input, progress)) {
       throw new StorageFailure(
-          ExitCode.IDENTITY, input + " is already an etcd snapshot: give it to etcdutl as it is");
+          ExitCode.IDENTITY,
+          progress.nameOf(input) + " is already an etcd snapshot: give it to etcdutl as it is");
     }
     if (options.isArchive(input)) {
       RestorePoint point = RestorePoint.choose(input, options, true, progress, this::note);

@@ -112,7 +112,8 @@ final class ExtractTool {
     options.rejectPoints(file);
     check(
         !Files.isDirectory(file) && !EtcdSource.recognizes(file, progress),
-        file + " is neither a backup nor an archive: restore it, and use 'kv-cli export'");
+        progress.nameOf(file)
+            + " is neither a backup nor an archive: restore it, and use 'kv-cli export'");
     KvStateReader reader =
         KvStateReader.reporting(
             entry -> {

@@ -57,7 +57,7 @@ public final class ForeignInput {
     } else if (attributes.isRegularFile()
         && !BackupSource.recognizes(path, progress)
         && !EtcdSource.recognizes(path, progress)) {
-      rejectKnownFile(path);
+      rejectKnownFile(path, progress.nameOf(path));
     }
   }
 
@@ -91,14 +91,14 @@ public final class ForeignInput {
     }
   }
 
-  private static void rejectKnownFile(Path file) throws IOException {
+  private static void rejectKnownFile(Path file, String name) throws IOException {
     String head;
     try (InputStream in = Files.newInputStream(file)) {
       head = new String(in.readNBytes(HEAD_BYTES), StandardCharsets.ISO_8859_1);
     }
     for (Signature signature : SIGNATURES) {
       if (head.startsWith(signature.bytes, signature.offset)) {
-        throw new StorageFailure(ExitCode.IDENTITY, file + " is " + signature.description);
+        throw new StorageFailure(ExitCode.IDENTITY, name + " is " + signature.description);
       }
     }
   }

@@ -3,17 +3,22 @@ package raftkv.admin;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import raftkv.ports.Disk;
 import raftkv.storage.ReadOnlyDisk;
 
-/** Reports the progress of a long run every few seconds. A short run prints nothing. */
+/**
+ * Tells the operator what a tool is reading. It reports the progress of a long run every few
+ * seconds, and knows the names of the files.
+ */
 final class Progress {
   static final long INTERVAL_NANOS = 5_000_000_000L;
   private static final long MEGABYTE = 1_000_000;
 
   private final Consumer<String> lines;
   private final LongSupplier clock;
+  private Function<Path, String> names = Path::toString;
   private String phase = "reading";
   private long totalBytes;
   private long readBytes;
@@ -27,7 +32,16 @@ final class Progress {
 
   /** Opens a directory whose reads count as progress. */
   Disk reading(Path directory) {
-    return new ReadOnlyDisk(directory, this::advance);
+    return new ReadOnlyDisk(directory, this::advance, this::nameOf);
+  }
+
+  /** What messages call a file or directory: its path, or the URL of a download. */
+  String nameOf(Path path) {
+    return names.apply(path);
+  }
+
+  void nameFilesBy(Function<Path, String> newNames) {
+    names = newNames;
   }
 
   /** Begins a phase that reads about that many bytes; 0 if unknown. */

@@ -47,7 +47,7 @@ record RestorePoint(
       RestorePoint point = choose(reader, options, needsEnd);
       if (point.archive.chains().isEmpty()) {
         throw new StorageFailure(
-            exitCode(point.archive), "nothing in " + directory + " can be restored");
+            exitCode(point.archive), "nothing in " + progress.nameOf(directory) + " can be restored");
       }
       point.requireRestorable();
       return point;

@@ -112,7 +112,7 @@ public final class Tools {
       return ExitCode.CLEAN;
     }
     try (Downloads downloads = new Downloads(surroundings.stores(), atExit)) {
-      PrintStream err = downloads.naming(LineFeeds.of(stderr));
+      PrintStream err = LineFeeds.of(stderr);
       Consumer<String> notes = line -> err.println("kv-server " + name + ": " + line);
       Progress progress = new Progress(notes, nanoClock);
       Surroundings.Configuration node = surroundings.configuration();
@@ -123,8 +123,7 @@ public final class Tools {
         case EXTRACT -> new ExtractTool(out, err, progress, downloads).run(rest, nowMillis);
         case EXPORT_ETCD ->
             new ExportEtcdTool(out, err, progress, atExit, downloads).run(rest, nowMillis);
-        default ->
-            inspect(name, rest, downloads.naming(out), notes, progress, downloads, nowMillis);
+        default -> inspect(name, rest, out, notes, progress, downloads, nowMillis);
       };
     }
   }
@@ -201,7 +200,7 @@ public final class Tools {
     ForeignInput.reject(input, progress);
     if (EtcdSource.recognizes(input, progress)) {
       throw new Tool.WrongFile(
-          input
+          progress.nameOf(input)
               + " was written by etcd: check it with 'etcdutl snapshot status', or import it with 'kv-server restore'");
     }
   }

@@ -76,7 +76,8 @@ record VerifyTool(
         archive(input, printer, progress);
       } else if (inputs.size() == 1 && option != null) {
         throw new StorageFailure(
-            ExitCode.USAGE, Causes.message(ArchiveOptions.needsArchive(option, path)));
+            ExitCode.USAGE,
+            Causes.message(ArchiveOptions.needsArchive(option, progress.nameOf(path))));
       } else if (Files.isDirectory(path)) {
         directory(path, printer, progress);
       } else {

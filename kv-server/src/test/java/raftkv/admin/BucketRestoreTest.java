@@ -1,5 +1,6 @@
 package raftkv.admin;
 
+import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.admin.MemoryBucket.URL;
 import static raftkv.errors.ExitCode.CLEAN;
@@ -58,7 +59,9 @@ final class BucketRestoreTest extends ArchiveFixture {
 
   private ToolRun run(Object... words) {
     long now = old.now.plus(Duration.ofHours(3)).toEpochMilli();
-    return ToolRun.in(new Surroundings(() -> bucket, file -> null), now, words);
+    ToolRun run = ToolRun.in(new Surroundings(() -> bucket, file -> null), now, words);
+    assertThat(run.out() + run.err()).as("no download is named").doesNotContain(".kv-server-");
+    return run;
   }
 
   private ToolRun restoreInto(Path node, Object... options) {
@@ -79,6 +82,46 @@ final class BucketRestoreTest extends ArchiveFixture {
         .contains("lastTime=" + old.now);
 
     assertThat(bucket.downloads).isNotEmpty().noneMatch(name -> isBefore(name, 4));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"base", "segment", "gap", "all bases", "backup", "empty", "gzip"})
+  void aFaultNamesTheObject(String fault) throws IOException {
+    BucketUrl cluster = URL.child(old.machine.clusterId());
+    BucketUrl named = cluster.child(FileName.ofSegment(old.index() - 1, old.index() - 1));
+    switch (fault) {
+      case "base" -> named = damage(cluster.child(FileName.ofBase(bases.get(4))));
+      case "segment" -> damage(named);
+      case "gap" -> bucket.delete(named);
+      case "all bases" -> {
+        bases.forEach(index -> damage(cluster.child(FileName.ofBase(index))));
+        named = cluster.child(FileName.ofBase(bases.get(0)));
+      }
+      default -> {
+        bucket.objects.clear();
+        named = cluster.child(FileName.datedBackup(old.now));
+        bucket.put(named, old.backUpTo(temporary.resolve("backup")));
+        damage(named);
+        if (!fault.equals("backup")) {
+          bucket.put(named, fault.equals("gzip") ? new byte[] {0x1f, (byte) 0x8b} : new byte[0]);
+        }
+      }
+    }
+
+    for (ToolRun run :
+        List.of(
+            restoreInto(directory),
+            verify(),
+            run("extract", URL, "--prefix=", "--scratch-dir", temporary),
+            run("export-etcd", URL, "--output", temporary.resolve("db")))) {
+      assertThat(run.out() + run.err()).contains(named.toString());
+    }
+  }
+
+  private BucketUrl damage(BucketUrl object) {
+    byte[] bytes = Objects.requireNonNull(bucket.objects.get(object.key()));
+    bytes[bytes.length - 1] ^= 1;
+    return object;
   }
 
   @Test

@@ -73,6 +73,11 @@ public final class Archive {
       fetch(name);
       return true;
     }
+
+    /** What messages call the archive's directory, or a file in it. */
+    default String nameOf(Path path) {
+      return path.toString();
+    }
   }
 
   private Archive(Path directory, Inventory files, String clusterId) {
@@ -149,6 +154,11 @@ public final class Archive {
    */
   public void fetch(Path file) throws IOException {
     files.fetch(file);
+  }
+
+  /** What messages call one of its files: the path, unless a {@link Remote} has another name. */
+  public String nameOf(Path file) {
+    return files.nameOf(file);
   }
 
   /** Whether a path is a directory with a base or segment. */
@@ -318,15 +328,17 @@ public final class Archive {
     if (chains.isEmpty()) {
       report(
           Problem.Kind.MISSING,
-          (directory + " has no intact base backup (base-*.snap)")
-              + (log.isEmpty() ? "" : " for " + log.get(0).path() + " of cluster " + clusterId));
+          (nameOf(directory) + " has no intact base backup (base-*.snap)")
+              + (log.isEmpty()
+                  ? ""
+                  : " for " + nameOf(log.get(0).path()) + " of cluster " + clusterId));
       return;
     }
     Base oldest = chains.get(0).base();
     if (!log.isEmpty() && !log.get(0).startsLog() && log.get(0).lastIndex() < oldest.index()) {
       report(
           Problem.Kind.NOTE,
-          "the log before " + oldest.path() + " has no base: it was pruned, or is missing");
+          "the log before " + nameOf(oldest.path()) + " has no base: it was pruned, or is missing");
     }
     long end = oldest.index();
     Path previous = oldest.path();
@@ -344,7 +356,7 @@ public final class Archive {
       report(
           Problem.Kind.NOTE,
           ("no file has entries " + (end + 1) + " to " + newest.index() + ", before ")
-              + (newest.path() + ": they are not archived, or this copy is incomplete"));
+              + (nameOf(newest.path()) + ": they are not archived, or this copy is incomplete"));
     }
   }
 
@@ -356,12 +368,14 @@ public final class Archive {
       if (!hasBase(next)) {
         report(
             Problem.Kind.MISSING,
-            "the base backup for the log from " + next.path() + " on is missing or unfinished");
+            "the base backup for the log from "
+                + nameOf(next.path())
+                + " on is missing or unfinished");
       }
     } else if (!isExplained(firstIndex, lastIndex)) {
       report(
           Problem.Kind.MISSING,
-          FileName.ofSegment(firstIndex, lastIndex).in(directory)
+          nameOf(FileName.ofSegment(firstIndex, lastIndex).in(directory))
               + (" is missing: no file has " + entries)
               + (", between " + previous.getFileName() + " and " + next.path().getFileName()));
     }

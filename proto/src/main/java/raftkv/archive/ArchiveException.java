@@ -2,18 +2,21 @@ package raftkv.archive;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.Function;
 
 /** A file of an archive cannot be used. */
 public final class ArchiveException extends IOException {
   private static final long serialVersionUID = 1L;
 
   private final Problem.Kind kind;
-  private final String fileName;
+  private final String file;
+  private final String what;
 
   ArchiveException(Problem.Kind kind, Path file, String what) {
     super(file + " " + what);
     this.kind = kind;
-    this.fileName = String.valueOf(file.getFileName());
+    this.file = file.toString();
+    this.what = what;
   }
 
   static ArchiveException damaged(Path file, String reason) {
@@ -34,7 +37,12 @@ public final class ArchiveException extends IOException {
     return new Problem(kind, String.valueOf(getMessage()));
   }
 
+  /** The same, with another name for the file, such as the URL from which it was downloaded. */
+  public Problem problem(Function<Path, String> names) {
+    return new Problem(kind, names.apply(Path.of(file)) + " " + what);
+  }
+
   public String fileName() {
-    return fileName;
+    return String.valueOf(Path.of(file).getFileName());
   }
 }

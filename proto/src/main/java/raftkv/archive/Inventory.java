@@ -91,6 +91,11 @@ final class Inventory {
     return remote == null || remote.tryFetch(name);
   }
 
+  /** What messages call the directory, or a file in it. */
+  String nameOf(Path path) {
+    return remote == null ? path.toString() : remote.nameOf(path);
+  }
+
   void take() throws IOException {
     Map<FileName, Long> coverage = new HashMap<>();
     Set<Path> others = new TreeSet<>();
@@ -204,12 +209,13 @@ final class Inventory {
       return false;
     } catch (ArchiveException invalid) {
       unusable.add(name);
-      problems.add(invalid.problem());
+      problems.add(invalid.problem(this::nameOf));
     } catch (IOException failed) {
       String reason =
           failed instanceof AccessDeniedException ? "permission denied" : failed.getMessage();
       unusable.add(name);
-      problems.add(new Problem(Problem.Kind.UNREADABLE, file + " cannot be read: " + reason));
+      problems.add(
+          new Problem(Problem.Kind.UNREADABLE, nameOf(file) + " cannot be read: " + reason));
     }
     return true;
   }
