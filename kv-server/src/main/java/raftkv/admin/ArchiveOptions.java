@@ -6,8 +6,8 @@ import java.time.Instant;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
-import raftkv.admin.ToolArguments.Wrong;
 import raftkv.archive.Archive;
+import raftkv.command.UsageException;
 import raftkv.units.PointInTime;
 
 /**
@@ -38,41 +38,41 @@ record ArchiveOptions(
         names = UNTIL,
         paramLabel = "INDEX|TIME",
         description =
-            "from an archive, take the state at an index, at a time (2026-12-26T14:03:00Z) or a"
-                + " duration ago (5m); default: the archive's end")
+            "From an archive, take the state at an index, at a time (2026-12-26T14:03:00Z) or a"
+                + " duration ago (5m). Default: the archive's end.")
     @Nullable String until;
 
     @Option(
         names = SCRATCH,
         paramLabel = "DIR",
         description =
-            "from an archive, where to keep large values meanwhile; needs room for one base backup"
-                + " and its log, and as much again for the downloads from a bucket")
+            "From an archive, where to keep large values meanwhile; needs room for one base backup"
+                + " and its log, and as much again for the downloads from a bucket.")
     @Nullable String scratch;
 
     @Option(
         names = CLUSTER,
         paramLabel = "ID",
-        description = "from an archive that has the files of several clusters, read this one's")
+        description = "From an archive that has the files of several clusters, read this one's.")
     @Nullable String cluster;
 
-    ArchiveOptions parse(long end, long nowMillis) throws Wrong {
+    ArchiveOptions parse(long end, long nowMillis) {
       return new ArchiveOptions(
           until == null ? null : pointOf(until, nowMillis),
           end,
-          scratch == null ? null : ToolArguments.path(scratch),
+          scratch == null ? null : Path.of(scratch),
           cluster,
           null);
     }
 
-    private static PointInTime pointOf(String text, long nowMillis) throws Wrong {
+    private static PointInTime pointOf(String text, long nowMillis) {
       try {
         PointInTime point = PointInTime.parse(text, IllegalArgumentException::new);
         return point instanceof PointInTime.Time time
             ? new PointInTime.At(Instant.ofEpochMilli(time.millis(nowMillis)))
             : point;
       } catch (IllegalArgumentException | ArithmeticException invalid) {
-        throw new Wrong(UNTIL + ": " + invalid.getMessage());
+        throw new UsageException(UNTIL + ": " + invalid.getMessage());
       }
     }
   }
@@ -87,6 +87,11 @@ record ArchiveOptions(
     return remote != null || Archive.isArchive(source);
   }
 
+  /** The scratch directory of a tool that writes no file. */
+  static Path temporary() {
+    return Path.of(System.getProperty("java.io.tmpdir"));
+  }
+
   Path scratchOr(Path otherwise) {
     return scratch == null ? otherwise : scratch;
   }
@@ -97,14 +102,14 @@ record ArchiveOptions(
   }
 
   /** Throws if a point was chosen for a source that has only one state. */
-  void rejectPoints(Path source) throws Wrong {
+  void rejectPoints(Path source) {
     if (pointOption() != null || cluster != null) {
       throw needsArchive(Objects.requireNonNullElse(pointOption(), CLUSTER), source);
     }
   }
 
-  static Wrong needsArchive(String option, Object source) {
-    return new Wrong(
+  static UsageException needsArchive(String option, Object source) {
+    return new UsageException(
         option + " needs an archive from 'kv-cli backup --follow', and " + source + " is not one");
   }
 }

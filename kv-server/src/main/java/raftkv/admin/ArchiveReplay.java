@@ -8,6 +8,7 @@ import raftkv.archive.Chain;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.archive.Segment;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.MalformedEntry;
 import raftkv.errors.StorageFailure;

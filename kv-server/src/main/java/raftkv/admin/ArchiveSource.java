@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.archive.Archive;
 import raftkv.archive.Chain;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.FormatLevel;

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.BiConsumer;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;

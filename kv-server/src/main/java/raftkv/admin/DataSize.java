@@ -1,6 +1,7 @@
 package raftkv.admin;
 
 import java.nio.file.Path;
+import raftkv.command.Progress;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.FormatLevel;
 import raftkv.state.KvStateMachine;

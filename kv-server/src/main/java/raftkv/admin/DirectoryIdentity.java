@@ -27,22 +27,16 @@ final class DirectoryIdentity {
    * Reads and prints the identity. A damaged or missing identity is a fault, with the exit code
    * with which a start would refuse the directory.
    *
-   * @throws Tool.WrongFile if there is no identity, no log and no snapshot
+   * @throws StorageFailure if there is no identity, no log and no snapshot
    */
-  static Identified read(Path directory, Disk disk, Printer printer)
-      throws IOException, Tool.WrongFile {
+  static Identified read(Path directory, Disk disk, Printer printer) throws IOException {
     if (!Files.isDirectory(directory)) {
       throw new StorageFailure(ExitCode.UNAVAILABLE, directory + " is not a directory");
     }
     boolean holdsData = DataDirectory.holdsData(disk.list());
+    DataDirectory.Owner owner;
     try {
-      DataDirectory.Owner owner = DataDirectory.ownerOf(disk);
-      if (owner == null && !holdsData) {
-        throw new Tool.WrongFile(
-            directory + " is not a data directory: it has no identity file and no WAL");
-      }
-      print(owner, printer);
-      return new Identified(owner);
+      owner = DataDirectory.ownerOf(disk);
     } catch (StorageFailure failure) {
       String kind = failure.exitCode() == ExitCode.NEWER_FORMAT ? DumpLine.NEWER : DumpLine.DAMAGE;
       printer.fault(
@@ -50,6 +44,13 @@ final class DirectoryIdentity {
           failure.exitCode());
       return new Identified(null);
     }
+    if (owner == null && !holdsData) {
+      throw new StorageFailure(
+          ExitCode.IDENTITY,
+          directory + " is not a data directory: it has no identity file and no WAL");
+    }
+    print(owner, printer);
+    return new Identified(owner);
   }
 
   private static void print(DataDirectory.@Nullable Owner owner, Printer printer) {

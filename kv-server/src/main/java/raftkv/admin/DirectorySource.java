@@ -7,6 +7,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.DirectoryRecovery;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;

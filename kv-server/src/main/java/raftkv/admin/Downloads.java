@@ -23,6 +23,9 @@ import raftkv.archive.Mark;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.Holdings;
 import raftkv.bucket.ObjectStore;
+import raftkv.command.Invocation;
+import raftkv.command.Progress;
+import raftkv.command.UsageException;
 import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -39,39 +42,30 @@ import raftkv.storage.io.QuietCleanup;
  * may be unreadable, with a warning.
  */
 final class Downloads implements AutoCloseable {
-  private final ObjectStore.Provider stores;
-  private final Consumer<Runnable> atExit;
+  private final Invocation call;
   private @Nullable Copy copy;
 
   /** A local file or directory, and how to read it if it is an archive. */
   record Input(Path path, ArchiveOptions options) {}
 
-  Downloads(ObjectStore.Provider stores, Consumer<Runnable> atExit) {
-    this.stores = stores;
-    this.atExit = atExit;
+  Downloads(Invocation call) {
+    this.call = call;
   }
 
   /**
    * Resolves a tool's argument. For a URL, that is one cluster's archive, or else its newest single
    * backup.
    */
-  Input resolve(String word, ArchiveOptions options, Path defaultScratch, Progress progress)
-      throws ToolArguments.Wrong {
-    return resolve(word, options, defaultScratch, progress, opened -> {});
+  Input resolve(String word, ArchiveOptions options, Path defaultScratch) {
+    return resolve(word, options, defaultScratch, opened -> {});
   }
 
   /** The same, with a check of the bucket that precedes all downloads. */
-  Input resolve(
-      String word,
-      ArchiveOptions options,
-      Path defaultScratch,
-      Progress progress,
-      Consumer<Copy> check)
-      throws ToolArguments.Wrong {
+  Input resolve(String word, ArchiveOptions options, Path defaultScratch, Consumer<Copy> check) {
     if (!BucketUrl.isUrl(word)) {
-      return new Input(ToolArguments.path(word), options);
+      return new Input(Path.of(word), options);
     }
-    Copy opened = open(word, options.scratchOr(defaultScratch), progress);
+    Copy opened = open(word, options.scratchOr(defaultScratch));
     String id = opened.choose(options.cluster());
     check.accept(opened);
     Input input = opened.input(id, options, options.pointOption());
@@ -89,16 +83,11 @@ final class Downloads implements AutoCloseable {
    * @param archiveOption an option that was given, and needs an archive; else null
    */
   List<Input> resolveAll(
-      String word,
-      ArchiveOptions options,
-      boolean needsOne,
-      @Nullable String archiveOption,
-      Progress progress)
-      throws ToolArguments.Wrong {
+      String word, ArchiveOptions options, boolean needsOne, @Nullable String archiveOption) {
     if (!BucketUrl.isUrl(word)) {
-      return List.of(new Input(ToolArguments.path(word), options));
+      return List.of(new Input(Path.of(word), options));
     }
-    Copy opened = open(word, Objects.requireNonNull(options.scratch()), progress);
+    Copy opened = open(word, Objects.requireNonNull(options.scratch()));
     if (needsOne
         || opened.named != null
         || options.cluster() != null
@@ -111,8 +100,7 @@ final class Downloads implements AutoCloseable {
       if (id.equals(ids.get(ids.size() - 1)) || opened.hasBackup(id)) {
         inputs.add(opened.input(id, options, null));
       } else {
-        progress.note(
-            "warning: skipping " + opened.root.child(id) + ", which has no base or backup");
+        call.note("warning: skipping " + opened.root.child(id) + ", which has no base or backup");
       }
     }
     return inputs;
@@ -123,20 +111,21 @@ final class Downloads implements AutoCloseable {
     return copy;
   }
 
-  private Copy open(String word, Path scratch, Progress progress) throws ToolArguments.Wrong {
+  private Copy open(String word, Path scratch) {
+    Progress progress = call.progress();
     BucketUrl url;
     ObjectStore store;
     try {
       url = BucketUrl.parse(word);
-      store = stores.open();
+      store = call.surroundings().stores().open();
     } catch (IllegalArgumentException | IOException invalid) {
-      throw new ToolArguments.Wrong(String.valueOf(invalid.getMessage()));
+      throw new UsageException(String.valueOf(invalid.getMessage()));
     }
     store.reportRetries(progress::note);
     Copy opened = new Copy(store, url, scratch, progress);
     copy = opened;
     progress.nameFilesBy(opened::nameOf);
-    atExit.accept(this::close);
+    call.atExit().accept(this::close);
     return opened;
   }
 
@@ -275,8 +264,7 @@ final class Downloads implements AutoCloseable {
       return cluster.hasBase() || !cluster.newestBackup().isEmpty();
     }
 
-    private Input input(String id, ArchiveOptions options, @Nullable String archiveOption)
-        throws ToolArguments.Wrong {
+    private Input input(String id, ArchiveOptions options, @Nullable String archiveOption) {
       Cluster cluster = new Cluster(id);
       Path path = cluster.path();
       if (backup == null && cluster.hasBase()) {

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.command.Progress;
 import raftkv.ports.DiskFile;
 import raftkv.ports.StateHash;
 import raftkv.raft.LogPosition;

@@ -1,19 +1,22 @@
 package raftkv.admin;
 
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import raftkv.admin.etcd.EtcdExport;
+import raftkv.command.CommandTree;
+import raftkv.command.Invocation;
+import raftkv.command.Progress;
+import raftkv.command.Tool;
+import raftkv.command.UsageException;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.state.image.KvCapture;
@@ -25,87 +28,71 @@ import raftkv.storage.io.Shortages;
  * {@code export-etcd SOURCE --output FILE}: writes the state of a backup, an archive or a data
  * directory as a snapshot for {@code etcdutl snapshot restore}.
  */
-final class ExportEtcdTool {
-  static final String USAGE = "kv-server export-etcd SOURCE --output FILE";
-
+public final class ExportEtcdTool {
   private static final String LOCK_FILE = "lock";
 
-  private final PrintStream out;
-  private final PrintStream err;
+  private final Invocation call;
   private final Progress progress;
-  private final Consumer<Runnable> atExit;
-  private final Downloads downloads;
 
-  @Command(sortOptions = false)
-  private static final class Options {
+  /** The arguments, as typed. */
+  @Command(
+      name = "export-etcd",
+      header = "Converts a backup, an archive or a data directory into a snapshot for etcd.%n",
+      customSynopsis = {"  kv-server export-etcd SOURCE --output FILE", ""})
+  public static final class Options implements Tool {
     @Parameters(
         paramLabel = "SOURCE",
         hideParamSyntax = true,
         description =
-            "a backup, an archive from 'kv-cli backup --follow', the s3:// URL of a copy, or the"
-                + " data directory of a stopped node")
+            "A backup, an archive from 'kv-cli backup --follow', the s3:// URL of a copy, or the"
+                + " data directory of a stopped node.")
     List<String> sources = new ArrayList<>();
 
     @Option(
         names = "--output",
         paramLabel = "FILE",
-        description = "the snapshot to create, for 'etcdutl snapshot restore'; it must not exist")
+        description = "The snapshot to create, for 'etcdutl snapshot restore'; it must not exist.")
     String output = "";
 
     @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
+
+    @Override
+    public ExitCode run(Invocation call) throws IOException {
+      try (Downloads downloads = new Downloads(call)) {
+        return new ExportEtcdTool(call).run(this, downloads);
+      }
+    }
   }
 
-  ExportEtcdTool(
-      PrintStream out,
-      PrintStream err,
-      Progress progress,
-      Consumer<Runnable> atExit,
-      Downloads downloads) {
-    this.downloads = downloads;
-    this.out = out;
-    this.err = err;
-    this.progress = progress;
-    this.atExit = atExit;
+  private ExportEtcdTool(Invocation call) {
+    this.call = call;
+    this.progress = call.progress();
   }
 
-  static Object options() {
-    return new Options();
-  }
-
-  ExitCode run(List<String> arguments, long nowMillis) {
-    return Tools.reporting(
-        this::note, USAGE, () -> run(ToolArguments.parse(new Options(), arguments), nowMillis));
-  }
-
-  private ExitCode run(Options options, long nowMillis) throws IOException, ToolArguments.Wrong {
-    String word = ToolArguments.onePath(options.sources, "SOURCE");
-    ToolArguments.check(!options.output.isBlank(), "--output is required");
-    Path path = ToolArguments.path(options.output);
-    ArchiveOptions archive = options.archive.parse(0, nowMillis);
+  private ExitCode run(Options options, Downloads downloads) throws IOException {
+    String word = CommandTree.onePath(options.sources, call.command());
+    UsageException.check(!options.output.isBlank(), "--output is required");
+    Path path = Path.of(options.output);
+    ArchiveOptions archive = options.archive.parse(0, call.nowMillis());
     try (OutputFile output = new OutputFile(path)) {
-      atExit.accept(() -> interrupt(output));
-      Downloads.Input input = downloads.resolve(word, archive, output.directory(), progress);
+      call.atExit().accept(() -> interrupt(output));
+      Downloads.Input input = downloads.resolve(word, archive, output.directory());
       try (RestoreSource source = read(input.path(), input.options(), output.directory())) {
         progress.begin("sorting keys", 0);
         KvCapture state = source.takeState();
         EtcdExport export = new EtcdExport(state, source.auth(), newestRevision(source, state));
         write(export, source, output, path);
-        export.warn(Files.size(path), this::note);
-        note("the history, sessions and limits are not exported, and TTLs start again");
-        out.println(
-            "exported the state at index "
-                + state.index()
-                + " to "
-                + path
-                + ": "
-                + export.summary());
+        export.warn(Files.size(path), call::note);
+        call.note("the history, sessions and limits are not exported, and TTLs start again");
+        String result = "exported the state at index " + state.index() + " to " + path;
+        call.out().println(result + ": " + export.summary());
       }
     }
     return ExitCode.CLEAN;
   }
 
   private RestoreSource read(Path input, ArchiveOptions options, Path defaultScratch)
-      throws IOException, ToolArguments.Wrong {
+      throws IOException {
     ForeignInput.reject(input, progress);
     if (EtcdSource.recognizes(input, progress)) {
       throw new StorageFailure(
@@ -113,10 +100,10 @@ final class ExportEtcdTool {
           progress.nameOf(input) + " is already an etcd snapshot: give it to etcdutl as it is");
     }
     if (options.isArchive(input)) {
-      RestorePoint point = RestorePoint.choose(input, options, true, progress, this::note);
+      RestorePoint point = RestorePoint.choose(input, options, true, progress, call::note);
       Path scratch = options.scratchOr(defaultScratch);
-      RestoreSource archive = ArchiveSource.read(point, true, scratch, progress, this::note);
-      archive.report().forEach(this::note);
+      RestoreSource archive = ArchiveSource.read(point, true, scratch, progress, call::note);
+      archive.report().forEach(call::note);
       return archive;
     }
     options.rejectPoints(input);
@@ -128,8 +115,8 @@ final class ExportEtcdTool {
           ExitCode.IDENTITY, input + " is in use: stop its node, or export a backup instead");
     }
     // Entries that a node does not know to be committed can include acknowledged writes.
-    RestoreSource node = DirectorySource.read(input, true, false, progress, this::note);
-    note(
+    RestoreSource node = DirectorySource.read(input, true, false, progress, call::note);
+    call.note(
         ("the node's log ends at term " + node.last().term() + ", index " + node.last().index())
             + "; of several nodes, export the one with the highest term, then index");
     return node;
@@ -177,11 +164,7 @@ final class ExportEtcdTool {
 
   private void interrupt(OutputFile output) {
     if (output.abandon()) {
-      note(OutputFile.INTERRUPTED);
+      call.note(OutputFile.INTERRUPTED);
     }
-  }
-
-  private void note(String line) {
-    err.println("kv-server export-etcd: " + line);
   }
 }

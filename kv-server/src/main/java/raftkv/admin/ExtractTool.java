@@ -1,9 +1,8 @@
 package raftkv.admin;
 
-import static raftkv.admin.ToolArguments.check;
+import static raftkv.command.UsageException.check;
 
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +13,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import raftkv.command.CommandTree;
+import raftkv.command.Invocation;
+import raftkv.command.Progress;
+import raftkv.command.Tool;
+import raftkv.command.UsageException;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.export.ExportFormat;
@@ -28,66 +32,63 @@ import raftkv.values.ValueHandle;
  * {@code extract SOURCE --prefix P}: writes keys of a backup or an archive as {@code kv-cli export}
  * does. A key with a lease gets only its mark, because loading it would make it permanent.
  */
-final class ExtractTool {
-  static final String USAGE = "kv-server extract FILE|ARCHIVE|URL --prefix PREFIX > OUTPUT";
-
+public final class ExtractTool {
   private static final int LISTED_LEASED_KEYS = 20;
 
-  private final PrintStream out;
-  private final PrintStream err;
+  private final Invocation call;
   private final Progress progress;
-  private final Downloads downloads;
   private final StringBuilder leasedKeys = new StringBuilder();
   private long leased;
   private long written;
 
-  @Command(sortOptions = false)
-  private static final class Options {
+  /** The arguments, as typed. */
+  @Command(
+      name = "extract",
+      header = "Writes the keys under a prefix of a backup or an archive to stdout, as text.%n",
+      customSynopsis = {"  kv-server extract FILE|ARCHIVE|URL --prefix PREFIX > OUTPUT", ""})
+  public static final class Options implements Tool {
     @Parameters(
         paramLabel = "FILE|ARCHIVE|URL",
         hideParamSyntax = true,
         description =
-            "a backup, an archive from 'kv-cli backup --follow', or the s3:// URL of a copy")
+            "A backup, an archive from 'kv-cli backup --follow', or the s3:// URL of a copy.")
     List<String> sources = new ArrayList<>();
 
     @Option(
         names = "--prefix",
         paramLabel = "PREFIX",
-        description = "the keys to write, for 'kv-cli revert --from' or 'kv-cli load'; '' for all")
+        description = "The keys to write, for 'kv-cli revert --from' or 'kv-cli load'; '' for all.")
     @Nullable String prefix;
 
     @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
+
+    @Override
+    public ExitCode run(Invocation call) throws IOException {
+      try (Downloads downloads = new Downloads(call)) {
+        return new ExtractTool(call).run(this, downloads);
+      }
+    }
   }
 
-  ExtractTool(PrintStream out, PrintStream err, Progress progress, Downloads downloads) {
-    this.downloads = downloads;
-    this.out = out;
-    this.err = err;
-    this.progress = progress;
+  private ExtractTool(Invocation call) {
+    this.call = call;
+    this.progress = call.progress();
   }
 
-  static Object options() {
-    return new Options();
-  }
-
-  ExitCode run(List<String> arguments, long nowMillis) {
-    return Tools.reporting(
-        this::note, USAGE, () -> run(ToolArguments.parse(new Options(), arguments), nowMillis));
-  }
-
-  private ExitCode run(Options options, long nowMillis) throws IOException, ToolArguments.Wrong {
+  private ExitCode run(Options options, Downloads downloads) throws IOException {
     // Written first: whatever fails, a reader sees an export without its end.
     println(ExportFormat.BEGIN);
-    String word = ToolArguments.onePath(options.sources, "FILE or ARCHIVE");
+    String word = CommandTree.onePath(options.sources, call.command());
     String prefix = options.prefix;
     if (prefix == null) {
-      throw new ToolArguments.Wrong("--prefix is required");
+      throw new UsageException("--prefix is required");
     }
     byte[] begin = prefix.getBytes(StandardCharsets.UTF_8);
     KeyRange keys = KeyRange.prefix(Bytes.wrap(begin));
     println(ExportFormat.mark(ExportFormat.PREFIX, begin));
     Downloads.Input input =
-        downloads.resolve(word, options.archive.parse(0, nowMillis), Tools.temporary(), progress);
+        downloads.resolve(
+            word, options.archive.parse(0, call.nowMillis()), ArchiveOptions.temporary());
     Path source = input.path();
     ArchiveOptions archive = input.options();
     ForeignInput.reject(source, progress);
@@ -96,10 +97,10 @@ final class ExtractTool {
             ? fromArchive(source, archive, keys)
             : fromBackup(source, archive, keys);
     println(ExportFormat.END);
-    note(written + " entries extracted, as of index " + index);
+    call.note(written + " entries extracted, as of index " + index);
     if (leased > 0) {
       long unlisted = leased - LISTED_LEASED_KEYS;
-      note(
+      call.note(
           ("warning: left out " + leased + " keys with a lease or TTL:" + leasedKeys)
               + (unlisted > 0 ? "\n  and " + unlisted + " more" : ""));
     }
@@ -107,8 +108,7 @@ final class ExtractTool {
   }
 
   /** Streams the file, and holds only one entry in memory. */
-  private long fromBackup(Path file, ArchiveOptions options, KeyRange keys)
-      throws IOException, ToolArguments.Wrong {
+  private long fromBackup(Path file, ArchiveOptions options, KeyRange keys) throws IOException {
     options.rejectPoints(file);
     check(
         !Files.isDirectory(file) && !EtcdSource.recognizes(file, progress),
@@ -126,12 +126,12 @@ final class ExtractTool {
 
   private long fromArchive(Path directory, ArchiveOptions options, KeyRange keys)
       throws IOException {
-    RestorePoint point = RestorePoint.choose(directory, options, false, progress, this::note);
+    RestorePoint point = RestorePoint.choose(directory, options, false, progress, call::note);
     long index = point.target();
-    Path scratch = options.scratchOr(Tools.temporary());
+    Path scratch = options.scratchOr(ArchiveOptions.temporary());
     try (ArchiveReplay replay =
         ArchiveReplay.run(point.chainFor(index), index, index, scratch, progress)) {
-      point.report(replay, this::note);
+      point.report(replay, call::note);
       progress.begin("writing keys", 0);
       replay.takeState().entries().scan(keys, false, entry -> write(entry, replay));
     }
@@ -166,13 +166,9 @@ final class ExtractTool {
 
   /** Writes UTF-8 in any locale. */
   private void println(String line) {
-    out.writeBytes((line + '\n').getBytes(StandardCharsets.UTF_8));
-    if (out.checkError()) {
+    call.out().writeBytes((line + '\n').getBytes(StandardCharsets.UTF_8));
+    if (call.out().checkError()) {
       throw new StorageFailure(ExitCode.UNAVAILABLE, "cannot write the output; it is incomplete");
     }
-  }
-
-  private void note(String line) {
-    err.println("kv-server extract: " + line);
   }
 }

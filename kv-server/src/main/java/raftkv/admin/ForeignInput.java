@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.export.ExportFormat;

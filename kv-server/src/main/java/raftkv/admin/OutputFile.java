@@ -3,7 +3,7 @@ package raftkv.admin;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
-import static raftkv.admin.ToolArguments.check;
+import static raftkv.command.UsageException.check;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -12,6 +12,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.EnumSet;
 import org.jspecify.annotations.Nullable;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.os.OperatingSystem;
@@ -32,7 +33,7 @@ final class OutputFile implements AutoCloseable {
   private boolean ended;
 
   /** Checks that the file can be created, but creates nothing yet. */
-  OutputFile(Path path) throws ToolArguments.Wrong {
+  OutputFile(Path path) {
     check(!Files.exists(path, LinkOption.NOFOLLOW_LINKS), path + " already exists");
     this.path = path;
     this.partial = path.resolveSibling(path.getFileName() + ".partial");

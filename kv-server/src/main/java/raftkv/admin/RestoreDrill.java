@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import raftkv.command.Progress;
 import raftkv.storage.DumpLine;
 
 /**

@@ -12,6 +12,7 @@ import raftkv.archive.Chain;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.archive.Segment;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.raft.Check;
@@ -47,7 +48,8 @@ record RestorePoint(
       RestorePoint point = choose(reader, options, needsEnd);
       if (point.archive.chains().isEmpty()) {
         throw new StorageFailure(
-            exitCode(point.archive), "nothing in " + progress.nameOf(directory) + " can be restored");
+            exitCode(point.archive),
+            "nothing in " + progress.nameOf(directory) + " can be restored");
       }
       point.requireRestorable();
       return point;

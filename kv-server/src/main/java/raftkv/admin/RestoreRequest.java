@@ -1,8 +1,8 @@
 package raftkv.admin;
 
-import static raftkv.admin.ToolArguments.check;
-import static raftkv.admin.ToolArguments.path;
+import static raftkv.command.UsageException.check;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,13 +11,18 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import raftkv.admin.ToolArguments.Wrong;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.bucket.BucketUrl;
+import raftkv.command.CommandTree;
+import raftkv.command.Invocation;
+import raftkv.command.Surroundings;
+import raftkv.command.Tool;
+import raftkv.errors.ExitCode;
 import raftkv.raft.NodeId;
 
 /**
@@ -32,7 +37,7 @@ import raftkv.raft.NodeId;
  * @param indexGap how far the new cluster's first index lies above the source's last
  * @param archive the options that only an archive takes
  */
-record RestoreRequest(
+public record RestoreRequest(
     Path source,
     Flags flags,
     NodeId self,
@@ -48,18 +53,15 @@ record RestoreRequest(
       boolean noChecksum,
       boolean keepLeases) {
     /** Throws if one is set that only an etcd snapshot takes. */
-    void rejectEtcdFlags() throws Wrong {
+    void rejectEtcdFlags() {
       check(!noChecksum, EtcdSnapshot.NO_CHECKSUM + " needs a snapshot written by etcd");
     }
 
     /** Throws if one is set that only a data directory takes. */
-    void rejectDirectoryFlags() throws Wrong {
+    void rejectDirectoryFlags() {
       check(!skipDamaged, SKIP_DAMAGED + " needs a data directory, not a backup");
     }
   }
-
-  static final String USAGE =
-      "kv-server restore FILE|URL --config CONF [--replace], or with --id N --data-dir DIR";
 
   /** Takes the entries of a directory that are not known to be committed. */
   static final String UNCOMMITTED = "--uncommitted";
@@ -81,59 +83,68 @@ record RestoreRequest(
   private static final long MAX_GAP = 1_000_000_000_000L;
 
   /** The words after {@code kv-server restore}, as typed. A flag may be repeated. */
-  @Command(sortOptions = false)
-  static final class Options {
+  @Command(
+      name = "restore",
+      header = "Creates a node's data directory for a new cluster, from earlier data.%n",
+      customSynopsis = {
+        "  kv-server restore FILE|URL --config CONF [--replace]",
+        "  kv-server restore FILE|URL --id N --data-dir DIR",
+        "  kv-server restore --join --config CONF",
+        "  kv-server restore FILE --dry-run [OPTION...] [-- ETCD_FLAGS]",
+        ""
+      })
+  public static final class Options implements Tool {
     @Parameters(
         paramLabel = "FILE|URL",
         hideParamSyntax = true,
         description =
-            "a backup, an archive from 'kv-cli backup --follow', the s3:// URL of a copy, the data"
-                + " directory of a stopped node, or an etcd snapshot from 'etcdctl snapshot save'")
+            "A backup, an archive from 'kv-cli backup --follow', the s3:// URL of a copy, the data"
+                + " directory of a stopped node, or an etcd snapshot from 'etcdctl snapshot save'.")
     List<String> sources = new ArrayList<>();
 
     @Option(
         names = "--config",
         paramLabel = "CONF",
         description =
-            "the node's configuration file, for its id and data directory; default: its variables")
+            "The node's configuration file, for its id and data directory. Default: its variables.")
     @Nullable String config;
 
     @Option(
         names = REPLACE,
-        description = "once the restore has succeeded, move the old data into a subdirectory")
+        description = "Once the restore has succeeded, move the old data into a subdirectory.")
     boolean replace;
 
     @Option(
         names = AGAIN,
-        description = "this is a new restore, although the node has run since the same command")
+        description = "This is a new restore, although the node has run since the same command.")
     boolean again;
 
     @Option(
         names = JOIN,
         description =
-            "without FILE, on the other nodes: only move the old data into a subdirectory, so that"
-                + " the node joins the restored one")
+            "Without FILE, on the other nodes: only move the old data into a subdirectory, so that"
+                + " the node joins the restored one.")
     boolean join;
 
-    @Option(names = "--id", paramLabel = "N", description = "the node whose directory is created")
+    @Option(names = "--id", paramLabel = "N", description = "The node whose directory is created.")
     String id = "";
 
     @Option(
         names = "--members",
         paramLabel = "IDS",
         description =
-            "the nodes that are restored; default: only this one, which the others then join")
+            "The nodes that are restored. Default: only this one, which the others then join.")
     String members = "";
 
     @Option(
         names = "--cluster",
         paramLabel = "WORD",
         description =
-            "for several members: the same on all, and different for each cluster restored from this"
-                + " file")
+            "For several members: the same on all, and different for each cluster restored from this"
+                + " file.")
     @Nullable String word;
 
-    @Option(names = "--data-dir", paramLabel = "DIR", description = "the node's data directory")
+    @Option(names = "--data-dir", paramLabel = "DIR", description = "The node's data directory.")
     String directory = "";
 
     @Mixin ArchiveOptions.Words archive = new ArchiveOptions.Words();
@@ -142,77 +153,105 @@ record RestoreRequest(
         names = ArchiveOptions.END,
         paramLabel = "INDEX",
         description =
-            "from an archive, take this as its end, so that members with longer copies agree. Users"
-                + " and roles come from the end, and the index gap is counted from it")
+            "From an archive, take this as its end, so that members with longer copies agree. Users"
+                + " and roles come from the end, and the index gap is counted from it.")
     @Nullable String end;
 
     @Option(
         names = KEEP_LEASES,
         description =
-            "keep the keys that have a lease or TTL, which starts again; drop only the keys of"
-                + " locks and elections")
+            "Keep the keys that have a lease or TTL, which starts again; drop only the keys of"
+                + " locks and elections.")
     boolean[] keepLeases = {};
 
     @Option(
         names = UNCOMMITTED,
         description =
-            "from a data directory, also apply the entries that it does not know to be committed;"
-                + " they may include acknowledged writes")
+            "From a data directory, also apply the entries that it does not know to be committed;"
+                + " they may include acknowledged writes.")
     boolean[] uncommitted = {};
 
     @Option(
         names = SKIP_DAMAGED,
         description =
-            "from a data directory, salvage what is intact, and list the lost and the uncertain"
-                + " keys on stderr")
+            "From a data directory, salvage what is intact, and list the lost and the uncertain"
+                + " keys on stderr.")
     boolean[] skipDamaged = {};
 
     @Option(
         names = EtcdSnapshot.WITHOUT_USERS,
         description =
-            "drop all users and roles, and turn authentication off; every client can then read and"
-                + " write all keys")
+            "Drop all users and roles, and turn authentication off; every client can then read and"
+                + " write all keys.")
     boolean[] withoutUsers = {};
 
     @Option(
         names = EtcdSnapshot.NO_CHECKSUM,
         description =
-            "from etcd, accept a file without a checksum, such as the member/snap/db of a stopped"
-                + " member")
+            "From etcd, accept a file without a checksum, such as the member/snap/db of a stopped"
+                + " member.")
     boolean[] noChecksum = {};
 
     @Option(
         names = INDEX_GAP,
         paramLabel = "N",
         description =
-            "continue N indexes after the source; at least 1000000000, the same on all members."
+            "Continue N indexes after the source; at least 1000000000, the same on all members."
                 + " It is raised above all clusters and restores that are recorded beside the"
-                + " source")
+                + " source.")
     @Nullable String gap;
 
     @Mixin DryRun.Words dryRun = new DryRun.Words();
 
-    /** Parses the arguments after the tool's name, and adds what the node's options say. */
-    static Options parse(List<String> arguments, Surroundings.Configuration configuration)
-        throws Wrong {
-      Options options = ToolArguments.parse(new Options(), arguments);
-      if (options.join) {
-        check(options.sources.isEmpty(), JOIN + " takes no FILE or URL: only one node is restored");
-      } else {
-        ToolArguments.onePath(options.sources, "FILE");
-      }
-      check(!options.dryRun.isDryRun, DryRun.OPTION + " takes no value");
-      check(options.dryRun.etcdConfig == null, "--etcd-config needs " + DryRun.OPTION);
-      check(options.dryRun.accepted.isEmpty(), "--accept needs " + DryRun.OPTION);
-      if (options.config != null || options.id.isBlank()) {
-        options.complete(configuration.read(options.config));
-      }
-      check(!options.id.isBlank(), "--id is required, or --config");
-      check(!options.directory.isBlank(), "--data-dir is required");
-      return options;
+    @Override
+    public List<CommandTree.Group> groups() {
+      return List.of(
+          new CommandTree.Group("The node", "config|id|data-dir|replace|again|join"),
+          new CommandTree.Group(
+              "The new cluster", "members|cluster|keep-leases|without-users|index-gap"),
+          new CommandTree.Group("From an archive", "until|end|from-cluster|scratch-dir"),
+          new CommandTree.Group("From a data directory", "uncommitted|skip-damaged"),
+          new CommandTree.Group("From etcd", "no-checksum|dry-run|etcd-config|accept"));
     }
 
-    private void complete(Surroundings.@Nullable ConfiguredNode node) throws Wrong {
+    @Override
+    public ExitCode run(Invocation call) throws IOException {
+      if (DryRun.isAsked(call.arguments())) {
+        return new DryRun(call, this).run();
+      }
+      validate(call.command(), call.surroundings().configuration());
+      try (Downloads downloads = new Downloads(call)) {
+        return new RestoreTool(call, downloads).run(this);
+      }
+    }
+
+    /** Checks which options are given, and adds what the node's options say. */
+    void validate(CommandLine command, Surroundings.Configuration configuration) {
+      if (join) {
+        check(sources.isEmpty(), JOIN + " takes no FILE or URL: only one node is restored");
+      } else {
+        CommandTree.onePath(sources, command);
+      }
+      check(!dryRun.isDryRun, DryRun.OPTION + " takes no value");
+      check(dryRun.etcdConfig == null, "--etcd-config needs " + DryRun.OPTION);
+      check(dryRun.accepted.isEmpty(), "--accept needs " + DryRun.OPTION);
+      if (config != null || id.isBlank()) {
+        complete(configuration.read(config));
+      }
+      check(!id.isBlank(), "--id is required, or --config");
+      check(!directory.isBlank(), "--data-dir is required");
+    }
+
+    Flags flags() {
+      return new Flags(
+          isSet(uncommitted),
+          isSet(skipDamaged),
+          isSet(withoutUsers),
+          isSet(noChecksum),
+          isSet(keepLeases));
+    }
+
+    private void complete(Surroundings.@Nullable ConfiguredNode node) {
       if (node != null) {
         check(
             node.canRejoin() || hasSeveralMembers(),
@@ -227,7 +266,7 @@ record RestoreRequest(
       return members.contains(",");
     }
 
-    NodeId self() throws Wrong {
+    NodeId self() {
       return node("--id", id);
     }
 
@@ -237,12 +276,8 @@ record RestoreRequest(
     }
   }
 
-  static Object options() {
-    return new Options();
-  }
-
   /** Checks the options. The source of a URL is still to be {@linkplain #reading resolved}. */
-  static RestoreRequest of(Options options, long nowMillis) throws Wrong {
+  static RestoreRequest of(Options options, long nowMillis) {
     String source = options.sources.get(0);
     NodeId self = options.self();
     SortedSet<NodeId> members = members(options.members.isBlank() ? options.id : options.members);
@@ -252,17 +287,12 @@ record RestoreRequest(
     String word = options.word == null ? ownWord : options.word;
     check(!word.isBlank(), "--cluster is required");
     return new RestoreRequest(
-        path(BucketUrl.isUrl(source) ? "" : source),
-        new Flags(
-            isSet(options.uncommitted),
-            isSet(options.skipDamaged),
-            isSet(options.withoutUsers),
-            isSet(options.noChecksum),
-            isSet(options.keepLeases)),
+        Path.of(BucketUrl.isUrl(source) ? "" : source),
+        options.flags(),
         self,
         members,
         word,
-        path(options.directory),
+        Path.of(options.directory),
         options.gap == null ? DEFAULT_GAP : gap(options.gap),
         options.archive.parse(options.end == null ? 0 : end(options.end), nowMillis));
   }
@@ -293,7 +323,7 @@ record RestoreRequest(
     return flag.length > 0 && flag[flag.length - 1];
   }
 
-  private static SortedSet<NodeId> members(String list) throws Wrong {
+  private static SortedSet<NodeId> members(String list) {
     SortedSet<NodeId> members = new TreeSet<>();
     for (String each : Arrays.asList(list.split(",", -1))) {
       check(members.add(node("--members", each)), "--members lists node " + each + " twice");
@@ -301,7 +331,7 @@ record RestoreRequest(
     return members;
   }
 
-  private static long gap(String text) throws Wrong {
+  private static long gap(String text) {
     long gap = text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
     check(
         gap >= DEFAULT_GAP && gap <= MAX_GAP,
@@ -309,13 +339,13 @@ record RestoreRequest(
     return gap;
   }
 
-  private static long end(String text) throws Wrong {
+  private static long end(String text) {
     check(
         text.matches("[1-9][0-9]{0,17}"), ArchiveOptions.END + ": '" + text + "' is not an index");
     return Long.parseLong(text);
   }
 
-  private static NodeId node(String option, String text) throws Wrong {
+  private static NodeId node(String option, String text) {
     boolean number = text.strip().matches("[0-9]{1,3}");
     int id = number ? Integer.parseInt(text.strip()) : 0;
     check(

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import raftkv.command.Progress;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.StateHash;
 import raftkv.raft.LogPosition;
@@ -25,7 +26,7 @@ interface RestoreSource extends AutoCloseable {
    * @throws StorageFailure with the exit code of a start from these files
    */
   static RestoreSource read(RestoreRequest request, Progress progress, Consumer<String> notes)
-      throws IOException, ToolArguments.Wrong {
+      throws IOException {
     Path source = request.source();
     ForeignInput.reject(source, progress);
     boolean fromEtcd = EtcdSource.recognizes(source, progress);

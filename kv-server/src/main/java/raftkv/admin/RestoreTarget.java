@@ -7,6 +7,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import raftkv.command.Progress;
+import raftkv.command.UsageException;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.os.OperatingSystem;
@@ -54,7 +56,7 @@ final class RestoreTarget implements AutoCloseable {
 
   /** Creates and locks the request's directory in the file system. */
   static RestoreTarget create(RestoreRequest request, ClusterId cluster, Function<Path, Disk> disks)
-      throws IOException, ToolArguments.Wrong {
+      throws IOException {
     // Reading the source may have taken minutes, and only this run's files may be removed.
     check(request);
     Path path = request.directory();
@@ -66,17 +68,17 @@ final class RestoreTarget implements AutoCloseable {
   }
 
   /** Checks that the directory is absent or empty. */
-  static void check(RestoreRequest request) throws IOException, ToolArguments.Wrong {
+  static void check(RestoreRequest request) throws IOException {
     Path path = request.directory();
     if (!Files.exists(path)) {
       return;
     }
     if (!Files.isDirectory(path)) {
-      throw new ToolArguments.Wrong("--data-dir " + path + " is not a directory");
+      throw new UsageException("--data-dir " + path + " is not a directory");
     }
     try (Stream<Path> files = Files.list(path)) {
       if (files.anyMatch(file -> !OperatingSystem.isClutter(String.valueOf(file.getFileName())))) {
-        throw new ToolArguments.Wrong("--data-dir " + path + " is not empty");
+        throw new UsageException("--data-dir " + path + " is not empty");
       }
     }
   }

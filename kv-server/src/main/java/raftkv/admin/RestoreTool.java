@@ -1,7 +1,6 @@
 package raftkv.admin;
 
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -13,6 +12,9 @@ import org.jspecify.annotations.Nullable;
 import raftkv.admin.Replacement.Result;
 import raftkv.admin.etcd.EtcdSnapshot;
 import raftkv.bucket.BucketUrl;
+import raftkv.command.Invocation;
+import raftkv.command.Progress;
+import raftkv.command.UsageException;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.monitoring.health.BackupStatus;
@@ -30,70 +32,46 @@ import raftkv.state.image.NewBeginning;
  * an archive, an etcd snapshot or the directory of a survivor (safety rule 5.10).
  */
 final class RestoreTool {
-  private static final String NAME = "kv-server restore: ";
-
-  private final PrintStream out;
-  private final PrintStream err;
+  private final Invocation call;
   private final Function<Path, Disk> disks;
   private final Progress progress;
-  private final Consumer<Runnable> atExit;
   private final Downloads downloads;
-  private final Surroundings.Configuration configuration;
+  private final long nowMillis;
 
-  RestoreTool(
-      PrintStream out,
-      PrintStream err,
-      Function<Path, Disk> disks,
-      Progress progress,
-      Consumer<Runnable> atExit,
-      Downloads downloads,
-      Surroundings.Configuration configuration) {
+  RestoreTool(Invocation call, Downloads downloads) {
+    this.call = call;
+    this.disks = call.surroundings().disks();
+    this.progress = call.progress();
     this.downloads = downloads;
-    this.configuration = configuration;
-    this.atExit = atExit;
-    this.disks = disks;
-    this.progress = progress;
-    this.out = out;
-    this.err = err;
+    this.nowMillis = call.nowMillis();
   }
 
-  /** Runs the tool; an error is one sentence. */
-  ExitCode run(List<String> arguments, long nowMillis) {
-    if (DryRun.isAsked(arguments)) {
-      DryRun check = new DryRun(out, this::note, progress);
-      return Tools.reporting(this::note, DryRun.USAGE, () -> check.run(arguments));
+  ExitCode run(RestoreRequest.Options options) throws IOException {
+    Result result =
+        options.isStaged()
+            ? replace(options)
+            : restore(RestoreRequest.of(options, nowMillis), options, null);
+    Origin origin = result.origin();
+    if (origin != null) {
+      call.note(origin.lastWrite().describe(nowMillis));
     }
-    return Tools.reporting(
-        this::note,
-        RestoreRequest.USAGE,
-        () -> {
-          RestoreRequest.Options options = RestoreRequest.Options.parse(arguments, configuration);
-          Result result =
-              options.isStaged()
-                  ? replace(options, arguments, nowMillis)
-                  : restore(RestoreRequest.of(options, nowMillis), options, nowMillis, null);
-          Origin origin = result.origin();
-          if (origin != null) {
-            note(origin.lastWrite().describe(nowMillis));
-          }
-          out.println(result.text());
-          return ExitCode.CLEAN;
-        });
+    call.out().println(result.text());
+    return ExitCode.CLEAN;
   }
 
-  private Result replace(RestoreRequest.Options options, List<String> words, long nowMillis)
-      throws IOException, ToolArguments.Wrong {
+  private Result replace(RestoreRequest.Options options) throws IOException {
     RestoreRequest request = options.join ? null : RestoreRequest.of(options, nowMillis);
-    List<String> command = words.stream().filter(w -> !w.equals(RestoreRequest.AGAIN)).toList();
+    List<String> command =
+        call.arguments().stream().filter(w -> !w.equals(RestoreRequest.AGAIN)).toList();
     NodeId self = options.self();
-    Path directory = ToolArguments.path(options.directory);
+    Path directory = Path.of(options.directory);
     try (Replacement replacement =
-        new Replacement(directory, disks.apply(directory), self, nowMillis, this::note)) {
+        new Replacement(directory, disks.apply(directory), self, nowMillis, call::note)) {
       replacement.recover();
       Result earlier = replacement.earlierResult(command);
       boolean isRepetition = earlier != null && !replacement.hasNodeRun();
       // Success would be wrong too: months later, the same words mean newer data.
-      ToolArguments.check(
+      UsageException.check(
           earlier == null || isRepetition || options.again,
           "this command has already succeeded, and the node has run since. If this is a new"
               + (" restore, add " + RestoreRequest.AGAIN + "; otherwise, just start the node"));
@@ -106,13 +84,13 @@ final class RestoreTool {
       } else if (repeated != null && hasReplacedSource(options, directory)) {
         result = repeated;
       } else {
-        ToolArguments.check(
+        UsageException.check(
             options.replace || isRepetition || !replacement.hasOldFiles(),
             directory + " is not empty: to set its data aside, add " + RestoreRequest.REPLACE);
-        result = restore(request.into(replacement.stage()), options, nowMillis, repeated);
+        result = restore(request.into(replacement.stage()), options, repeated);
       }
       if (result.equals(repeated)) {
-        note("this command has already succeeded, and changes nothing");
+        call.note("this command has already succeeded, and changes nothing");
       } else {
         replacement.commit(command, result);
       }
@@ -122,12 +100,12 @@ final class RestoreTool {
 
   /** Whether the source was the data directory, or a file that has been moved aside with it. */
   private static boolean hasReplacedSource(RestoreRequest.Options options, Path directory)
-      throws IOException, ToolArguments.Wrong {
+      throws IOException {
     String word = options.sources.get(0);
     if (BucketUrl.isUrl(word)) {
       return false;
     }
-    Path existing = ToolArguments.path(word).toAbsolutePath();
+    Path existing = Path.of(word).toAbsolutePath();
     while (!Files.exists(existing) && existing.getParent() != null) {
       existing = existing.getParent();
     }
@@ -138,7 +116,7 @@ final class RestoreTool {
   private boolean wasArchived(RestoreSource source, RestoreRequest request) {
     return source instanceof ArchiveSource
         || (source instanceof DirectorySource
-            && new BackupStatusFile(request.source(), this::note).read().archive().index() != 0);
+            && new BackupStatusFile(request.source(), call::note).read().archive().index() != 0);
   }
 
   /**
@@ -147,28 +125,24 @@ final class RestoreTool {
    * @param repeated the result of the same command, on which no node has run; else null
    */
   private Result restore(
-      RestoreRequest typed,
-      RestoreRequest.Options options,
-      long nowMillis,
-      @Nullable Result repeated)
-      throws IOException, ToolArguments.Wrong {
+      RestoreRequest typed, RestoreRequest.Options options, @Nullable Result repeated)
+      throws IOException {
     RestoreTarget.check(typed);
     RestoreRequest found = typed.reading(resolve(typed, options));
     try (downloads;
-        RestoreSource source = RestoreSource.read(found, progress, this::note)) {
+        RestoreSource source = RestoreSource.read(found, progress, call::note)) {
       Origin origin = Origin.of(source, found.source());
       UsedIndexes used = new UsedIndexes(found, source, downloads.copy());
       if (repeated != null && isCurrent(repeated, origin, used, options)) {
         return repeated;
       }
-      String text = write(found, source, used, options, nowMillis);
+      String text = write(found, source, used, options);
       return new Result(text, origin, source.machine().appliedIndex());
     }
   }
 
   /** What can be refused without the data is refused before it is downloaded. */
-  private Downloads.Input resolve(RestoreRequest typed, RestoreRequest.Options options)
-      throws ToolArguments.Wrong {
+  private Downloads.Input resolve(RestoreRequest typed, RestoreRequest.Options options) {
     String word = options.sources.get(0);
     if (BucketUrl.isUrl(word)) {
       typed.flags().rejectEtcdFlags();
@@ -176,20 +150,20 @@ final class RestoreTool {
     }
     Consumer<Downloads.Copy> check =
         options.gap == null ? UsedIndexes::requireWritable : copy -> {};
-    return downloads.resolve(word, typed.archive(), typed.defaultScratch(), progress, check);
+    return downloads.resolve(word, typed.archive(), typed.defaultScratch(), check);
   }
 
   /** Whether the earlier result of this command can stay. Throws if it must not be replaced. */
   private boolean isCurrent(
       Result earlier, Origin now, UsedIndexes used, RestoreRequest.Options options)
-      throws IOException, ToolArguments.Wrong {
+      throws IOException {
     Origin then = earlier.origin();
     boolean isSame = then != null && now.hasSameData(then);
     if (isSame && !used.isOvertaken(earlier.firstIndex())) {
       return true;
     }
     if (then != null && now.endsBefore(then)) {
-      throw new ToolArguments.Wrong(
+      throw new UsageException(
           ("the source now ends at index " + now.endIndex() + ", but ended at " + then.endIndex())
               + " when this command restored it. To keep the newer data, just start the node. To"
               + (" take the older data, delete " + Path.of(options.directory, Replacement.RECEIPT))
@@ -199,29 +173,25 @@ final class RestoreTool {
         isSame
             ? "a later restore has taken higher indexes"
             : "the source " + (then == null ? "may have" : "has") + " changed";
-    ToolArguments.check(
+    UsageException.check(
         !options.hasSeveralMembers(),
         (change + " since this command succeeded, and all members must have the same data. To")
             + (" start over, restore all members with another --cluster and "
                 + RestoreRequest.REPLACE)
             + "; otherwise, just start the node");
-    note(change + " since this command succeeded: replacing its result");
+    call.note(change + " since this command succeeded: replacing its result");
     return false;
   }
 
   /** Returns the result. */
   private String write(
-      RestoreRequest found,
-      RestoreSource source,
-      UsedIndexes used,
-      RestoreRequest.Options options,
-      long nowMillis)
-      throws IOException, ToolArguments.Wrong {
-    RestoreRequest request = used.withSafeGap(this::note);
+      RestoreRequest found, RestoreSource source, UsedIndexes used, RestoreRequest.Options options)
+      throws IOException {
+    RestoreRequest request = used.withSafeGap(call::note);
     progress.begin("checking values", 0);
     RestoreSelection selection =
-        new RestoreSelection(source, request.flags().keepLeases(), this::note);
-    Membership members = beginAnew(request, source, selection, this::note);
+        new RestoreSelection(source, request.flags().keepLeases(), call::note);
+    Membership members = beginAnew(request, source, selection, call::note);
     KvStateMachine machine = source.machine();
     String result =
         ("restored the state at index " + source.last().index())
@@ -229,16 +199,16 @@ final class RestoreTool {
             + ("; node " + request.self() + " of cluster " + members.clusterId())
             + (" goes on at index " + machine.appliedIndex());
     String record = Instant.ofEpochMilli(nowMillis) + " " + options.sources.get(0) + ": " + result;
-    used.record(machine.appliedIndex(), record, options.gap != null, this::note);
+    used.record(machine.appliedIndex(), record, options.gap != null, call::note);
     try (RestoreTarget target = RestoreTarget.create(request, members.clusterId(), disks)) {
-      atExit.accept(target::cancel);
+      call.atExit().accept(target::cancel);
       target.write(source, selection, progress);
     }
     if (wasArchived(source, request)) {
-      new BackupStatusFile(request.directory(), this::note)
+      new BackupStatusFile(request.directory(), call::note)
           .write(BackupStatus.restored(source.endIndex(), nowMillis));
     }
-    source.report().forEach(this::note);
+    source.report().forEach(call::note);
     reportSharedOptions(source, request, found);
     reportUsers(machine.auth(), members);
     return result;
@@ -282,23 +252,19 @@ final class RestoreTool {
       words.add(RestoreRequest.INDEX_GAP + " " + request.indexGap());
     }
     if (request.members().size() > 1 && !words.isEmpty()) {
-      note("restore the other members with " + String.join(" ", words));
+      call.note("restore the other members with " + String.join(" ", words));
     }
   }
 
   private void reportUsers(AuthState auth, Membership members) {
     if (auth.revision() != 0) {
-      note(
+      call.note(
           ("users: " + auth.users().size() + ", roles: " + auth.roles().size())
               + (", authentication: " + (auth.isEnabled() ? "enabled" : "disabled")));
     }
     if (auth.isEnabled() && members.members().size() > 1) {
-      note(
+      call.note(
           "start every member with --cluster-secret-file, or with certificates created by 'kv-server cert'");
     }
-  }
-
-  private void note(String line) {
-    err.println(NAME + line);
   }
 }

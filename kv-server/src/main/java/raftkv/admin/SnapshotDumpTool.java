@@ -3,7 +3,11 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import picocli.CommandLine.Command;
+import raftkv.command.Invocation;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
 import raftkv.state.auth.AuthSettings;
 import raftkv.state.auth.Role;
@@ -15,23 +19,30 @@ import raftkv.state.model.Permission;
 import raftkv.storage.DumpLine;
 import raftkv.storage.snapshot.SnapshotDump;
 
-/** {@code snapshot-dump FILE}: prints every part of a snapshot, and every item in it. */
-record SnapshotDumpTool(Path file) implements Tool {
+/** Prints every part of a snapshot, and every item in it. */
+@Command(
+    name = "snapshot-dump",
+    header = "Prints the contents of a snapshot-*.snap file or a backup.%n",
+    customSynopsis = "  kv-server snapshot-dump [--json] FILE")
+public final class SnapshotDumpTool extends Inspection {
   @Override
-  public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
+  void inspect(String path, Printer printer, Invocation call) throws IOException {
+    Path file = Path.of(path);
+    Progress progress = call.progress();
+    rejectForeign(file, progress);
     Path absolute = file.toAbsolutePath().normalize();
     Path directory = absolute.getParent();
     String name = String.valueOf(absolute.getFileName());
     if (directory == null || Files.isDirectory(absolute)) {
-      throw new WrongFile(file + " is a directory: specify one of its snapshot-*.snap files");
+      throw new StorageFailure(
+          ExitCode.IDENTITY, file + " is a directory: specify one of its snapshot-*.snap files");
     }
     Disk disk = progress.reading(directory);
     if (!SnapshotDump.isSnapshot(disk, name)) {
-      throw new WrongFile(file + " is not a snapshot");
+      throw new StorageFailure(ExitCode.IDENTITY, file + " is not a snapshot");
     }
     progress.begin("reading", Files.size(absolute));
     SnapshotDump.dump(disk, name, KvStateReader.reporting(new Contents(name, printer)), printer);
-    return printer.exitCode();
   }
 
   /** Prints the items, without secrets. Their offset is always 0: only chunks have offsets. */

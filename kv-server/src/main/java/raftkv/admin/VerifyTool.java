@@ -3,6 +3,7 @@ package raftkv.admin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -12,11 +13,15 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import raftkv.archive.Archive;
 import raftkv.archive.Mark;
 import raftkv.archive.Problem;
 import raftkv.boot.DirectoryRecovery;
-import raftkv.errors.Causes;
+import raftkv.command.Invocation;
+import raftkv.command.Progress;
+import raftkv.command.UsageException;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.Disk;
@@ -39,6 +44,7 @@ import raftkv.storage.MembershipDump;
 import raftkv.storage.OverlayDisk;
 import raftkv.storage.snapshot.SnapshotDump;
 import raftkv.storage.wal.WalConfig;
+import raftkv.units.Durations;
 
 /**
  * {@code verify DIR}: runs a start in the directory, without changing anything, and prints the
@@ -56,28 +62,80 @@ import raftkv.storage.wal.WalConfig;
  * @param oldestWrite {@code --max-age}: the newest write must not be before this; null if unset.
  *     With it, there is only one input
  */
-record VerifyTool(
-    List<Downloads.Input> inputs, @Nullable RestoreDrill drill, @Nullable Instant oldestWrite)
-    implements Tool {
+public record VerifyTool(
+    List<Downloads.Input> inputs, @Nullable RestoreDrill drill, @Nullable Instant oldestWrite) {
   static final String LOG = "segment-*";
 
+  /** The arguments, as typed. */
+  @Command(
+      name = "verify",
+      header = "Checks a data directory, a backup, an archive, or its copy at an s3:// URL.%n",
+      customSynopsis = "  kv-server verify [OPTION...] DIR|FILE|URL")
+  public static final class Options extends Inspection {
+    @Option(
+        names = "--replay",
+        description =
+            "For an archive, also replay its newest base and log as a restore would, and compare"
+                + " the state hashes.")
+    boolean replay;
+
+    @Option(
+        names = "--max-age",
+        paramLabel = "DURATION",
+        description = "For an archive, fail if its newest write is older than this, such as 1h.")
+    @Nullable String maxAge;
+
+    @Option(
+        names = ArchiveOptions.CLUSTER,
+        paramLabel = "ID",
+        description = "Of an archive with several clusters, check only this one.")
+    @Nullable String cluster;
+
+    @Option(
+        names = ArchiveOptions.SCRATCH,
+        paramLabel = "DIR",
+        description = "Where to keep downloads, and the large values of a replay.")
+    Path scratch = ArchiveOptions.temporary();
+
+    @Override
+    void inspect(String path, Printer printer, Invocation call) throws IOException {
+      Instant oldestWrite = null;
+      if (maxAge != null) {
+        Duration age =
+            Durations.parse(
+                maxAge, Durations.MAX_DAYS, why -> new UsageException("--max-age: " + why));
+        oldestWrite = Instant.ofEpochMilli(call.nowMillis()).minus(age);
+      }
+      ArchiveOptions archive = new ArchiveOptions(null, 0, scratch, cluster, null);
+      RestoreDrill drill = replay ? new RestoreDrill(scratch) : null;
+      String option = archiveOption(drill, oldestWrite);
+      try (Downloads downloads = new Downloads(call)) {
+        List<Downloads.Input> inputs =
+            downloads.resolveAll(path, archive, oldestWrite != null, option);
+        Downloads.Input first = inputs.get(0);
+        rejectForeign(first.path(), call.progress());
+        if (!first.options().isArchive(first.path())) {
+          first.options().rejectPoints(first.path());
+        }
+        new VerifyTool(inputs, drill, oldestWrite).run(printer, call.progress());
+      }
+    }
+  }
+
   /** The option that needs an archive; null if none is given. */
-  static @Nullable String archiveOption(
+  private static @Nullable String archiveOption(
       @Nullable RestoreDrill drill, @Nullable Instant oldestWrite) {
     return drill != null ? "--replay" : oldestWrite != null ? "--max-age" : null;
   }
 
-  @Override
-  public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
+  private void run(Printer printer, Progress progress) throws IOException {
     String option = archiveOption(drill, oldestWrite);
     for (Downloads.Input input : inputs) {
       Path path = input.path();
       if (input.options().isArchive(path)) {
         archive(input, printer, progress);
       } else if (inputs.size() == 1 && option != null) {
-        throw new StorageFailure(
-            ExitCode.USAGE,
-            Causes.message(ArchiveOptions.needsArchive(option, progress.nameOf(path))));
+        throw ArchiveOptions.needsArchive(option, progress.nameOf(path));
       } else if (Files.isDirectory(path)) {
         directory(path, printer, progress);
       } else {
@@ -88,7 +146,6 @@ record VerifyTool(
         DumpLine.of("result", ".", 0)
             .with("faults", printer.faults())
             .with("what", printer.faults() == 0 ? "intact" : "not intact, see above"));
-    return printer.exitCode();
   }
 
   private void archive(Downloads.Input input, Printer printer, Progress progress)
@@ -234,8 +291,7 @@ record VerifyTool(
     }
   }
 
-  private static void directory(Path path, Printer printer, Progress progress)
-      throws IOException, WrongFile {
+  private static void directory(Path path, Printer printer, Progress progress) throws IOException {
     Disk files = progress.reading(path);
     DataDirectory.Owner owner = DirectoryIdentity.read(path, files, printer).owner();
     List<String> snapshots = SnapshotDump.names(files);

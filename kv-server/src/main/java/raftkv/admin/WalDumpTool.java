@@ -2,15 +2,24 @@ package raftkv.admin;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import raftkv.errors.ExitCode;
+import picocli.CommandLine.Command;
+import raftkv.command.Invocation;
+import raftkv.command.Progress;
 import raftkv.ports.Disk;
 import raftkv.storage.DumpLine;
 import raftkv.storage.wal.WalDump;
 
-/** {@code wal-dump DIR}: prints every record and entry of the log, in the order of the files. */
-record WalDumpTool(Path directory) implements Tool {
+/** Prints the log in the order of its files. */
+@Command(
+    name = "wal-dump",
+    header = "Prints every record and entry of the WAL in a data directory.%n",
+    customSynopsis = "  kv-server wal-dump [--json] DIR")
+public final class WalDumpTool extends Inspection {
   @Override
-  public ExitCode run(Printer printer, Progress progress) throws IOException, WrongFile {
+  void inspect(String path, Printer printer, Invocation call) throws IOException {
+    Path directory = Path.of(path);
+    Progress progress = call.progress();
+    rejectForeign(directory, progress);
     Disk disk = progress.reading(directory);
     DirectoryIdentity.Identified identified = DirectoryIdentity.read(directory, disk, printer);
     int segments = WalDump.dump(disk, EntryDescription::of, printer);
@@ -21,6 +30,5 @@ record WalDumpTool(Path directory) implements Tool {
               0,
               "the file is missing: the directory has no WAL segments"));
     }
-    return printer.exitCode();
   }
 }

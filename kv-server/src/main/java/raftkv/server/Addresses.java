@@ -6,8 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import raftkv.address.NodeAddress;
+import raftkv.command.UsageException;
 
-/** Parses the addresses and ports in the options. Every mistake is a {@link UsageError}. */
+/** Parses the addresses and ports in the options. Every mistake is a {@link UsageException}. */
 final class Addresses {
   /** The host of a port without a host: this machine. */
   static final String LOOPBACK = "127.0.0.1";
@@ -16,7 +17,8 @@ final class Addresses {
 
   static void checkPort(int port) {
     if (port < 1 || port > NodeAddress.MAX_PORT) {
-      throw new UsageError("port " + port + " is out of range: use 1 to " + NodeAddress.MAX_PORT);
+      throw new UsageException(
+          "port " + port + " is out of range: use 1 to " + NodeAddress.MAX_PORT);
     }
   }
 
@@ -30,23 +32,24 @@ final class Addresses {
       checkPort(port);
       return port;
     } catch (NumberFormatException notNumeric) {
-      throw new UsageError("'" + digits + "' is not a port number");
+      throw new UsageException("'" + digits + "' is not a port number");
     }
   }
 
   /** Parses {@code host:port}, in every form that {@link NodeAddress#parse} accepts. */
   static NodeAddress parse(String option, String text) {
-    return orUsageError(option + ": ", () -> NodeAddress.parse(text));
+    return orUsageException(option + ": ", () -> NodeAddress.parse(text));
   }
 
   /** Parses {@code host} or {@code host:port}. */
   static NodeAddress parse(String option, String text, int defaultPort) {
-    return orUsageError(option + ": ", () -> NodeAddress.parse(text, defaultPort));
+    return orUsageException(option + ": ", () -> NodeAddress.parse(text, defaultPort));
   }
 
   /** Parses an address to listen on, which has no port. */
   static String parseHost(String text) {
-    return orUsageError("--listen takes an address without a port: ", () -> NodeAddress.host(text));
+    return orUsageException(
+        "--listen takes an address without a port: ", () -> NodeAddress.host(text));
   }
 
   /** The name of this machine. */
@@ -64,11 +67,11 @@ final class Addresses {
     }
   }
 
-  private static <T> T orUsageError(String prefix, Supplier<T> parser) {
+  private static <T> T orUsageException(String prefix, Supplier<T> parser) {
     try {
       return parser.get();
     } catch (IllegalArgumentException wrong) {
-      throw new UsageError(prefix + wrong.getMessage());
+      throw new UsageException(prefix + wrong.getMessage());
     }
   }
 }

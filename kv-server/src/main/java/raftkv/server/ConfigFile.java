@@ -8,10 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine;
+import raftkv.command.CommandTree;
+import raftkv.command.UsageException;
 import raftkv.storage.io.IoCause;
 
 /**
@@ -36,7 +37,7 @@ record ConfigFile(String path, Map<String, Setting> settings, Map<String, Intege
    * Reads the file.
    *
    * @param line knows the options that there are
-   * @throws UsageError if it cannot be read or has a mistake, with its line
+   * @throws UsageException if it cannot be read or has a mistake, with its line
    */
   static ConfigFile read(String path, CommandLine line) {
     Map<String, Setting> settings = new TreeMap<>();
@@ -51,7 +52,7 @@ record ConfigFile(String path, Map<String, Setting> settings, Map<String, Intege
       String place = path + " line " + number + ": ";
       int equals = text.indexOf('=');
       if (equals < 1) {
-        throw new UsageError(place + "'" + text + "' is not of the form name = value");
+        throw new UsageException(place + "'" + text + "' is not of the form name = value");
       }
       String name = text.substring(0, equals).strip();
       check(name, line, place);
@@ -60,7 +61,7 @@ record ConfigFile(String path, Map<String, Setting> settings, Map<String, Intege
       if (value.isEmpty()) {
         emptyLines.put(name, number);
       } else if (settings.put(name, new Setting(value, number)) != null) {
-        throw new UsageError(place + name + " is set twice");
+        throw new UsageException(place + name + " is set twice");
       }
     }
     return new ConfigFile(path, settings, emptyLines);
@@ -73,37 +74,34 @@ record ConfigFile(String path, Map<String, Setting> settings, Map<String, Intege
       // Some editors write a byte-order mark, which concatenation moves to any line.
       return text.replaceAll("(?m)^\ufeff", "");
     } catch (CharacterCodingException e) {
-      throw new UsageError("--config " + path + " is not valid UTF-8");
+      throw new UsageException("--config " + path + " is not valid UTF-8");
     } catch (IOException e) {
-      throw new UsageError("--config " + path + " cannot be read: " + IoCause.of(e));
+      throw new UsageException("--config " + path + " cannot be read: " + IoCause.of(e));
     } catch (InvalidPathException e) {
-      throw new UsageError("--config: " + e.getMessage());
+      throw new UsageException("--config: " + e.getMessage());
     }
   }
 
   private static void check(String name, CommandLine line, String place) {
-    boolean isKnown =
+    List<String> known =
         line.getCommandSpec().options().stream()
             .filter(option -> !OptionSources.isForHelp(option))
-            .anyMatch(option -> OptionSources.name(option).equals(name));
+            .map(OptionSources::name)
+            .toList();
     if (name.equals(OPTION)) {
-      throw new UsageError(place + "config cannot be set in a configuration file");
+      throw new UsageException(place + "config cannot be set in a configuration file");
     }
-    if (!isKnown) {
-      List<String> similar =
-          new CommandLine.UnmatchedArgumentException(
-                  line, List.of("--" + name.toLowerCase(Locale.ROOT)))
-              .getSuggestions();
-      String hint = similar.isEmpty() ? "" : "; did you mean " + similar.get(0).substring(2) + "?";
-      throw new UsageError(place + "unknown option '" + name + "'" + hint);
+    if (!known.contains(name)) {
+      String hint = CommandTree.suggestion(name, known).orElse("");
+      throw new UsageException(place + "unknown option '" + name + "'" + hint);
     }
   }
 
   private static String value(String written, boolean isPath, String place) {
     try {
       return isPath ? ConfigValue.path(written) : ConfigValue.text(written);
-    } catch (UsageError | InvalidPathException wrong) {
-      throw new UsageError(place + wrong.getMessage());
+    } catch (UsageException | InvalidPathException wrong) {
+      throw new UsageException(place + wrong.getMessage());
     }
   }
 }

@@ -3,6 +3,7 @@ package raftkv.server;
 import java.io.File;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import raftkv.command.UsageException;
 
 /**
  * Interprets what follows the '=' in the configuration file. {@code bin/health.sh} finds the data
@@ -27,7 +28,7 @@ final class ConfigValue {
     }
     String value = COMMENT.matcher(written).replaceFirst("");
     if (STRAY_QUOTE.matcher(value).find()) {
-      throw new UsageError(
+      throw new UsageException(
           "unbalanced quotes in " + value + ": enclose the whole value in \" or '");
     }
     return value;
@@ -45,7 +46,7 @@ final class ConfigValue {
     }
     String value = text(written);
     if (!written.startsWith("'") && FOREIGN_SYNTAX.matcher(value).find()) {
-      throw new UsageError(
+      throw new UsageException(
           "ambiguous path '"
               + value
               + "': variables are not expanded, and only # starts a comment; check for stray"

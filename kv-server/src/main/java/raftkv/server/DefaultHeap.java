@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Map;
 import org.apache.logging.log4j.LogManager;
 import raftkv.admin.DataSize;
+import raftkv.command.UsageException;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.io.IoCause;
 
@@ -39,7 +40,7 @@ public final class DefaultHeap {
       return OptionParser.parse(arguments, environment, "") instanceof OptionParser.Serve serve
           ? choose(defaultMib, serve.config().dataDirectory())
           : defaultMib;
-    } catch (UsageError reportedByTheNode) {
+    } catch (UsageException reportedByTheNode) {
       return defaultMib;
     }
   }

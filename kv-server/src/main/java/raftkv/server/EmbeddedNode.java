@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.command.UsageException;
 import raftkv.net.NodeMemory;
 import raftkv.node.contract.NodeFailure;
 import raftkv.node.contract.NodeStatus;
@@ -106,10 +107,10 @@ public final class EmbeddedNode {
           "the options " + words + " need info.picocli:picocli on the class path", missing);
     }
     if (options.id != null || options.port != null || options.dataDirectory != null) {
-      throw new UsageError("--id, --port and --data-dir are set by the cluster");
+      throw new UsageException("--id, --port and --data-dir are set by the cluster");
     }
     if (options.config != null) {
-      throw new UsageError("--config is not supported here: pass the options themselves");
+      throw new UsageException("--config is not supported here: pass the options themselves");
     }
   }
 

@@ -6,9 +6,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.apache.logging.log4j.LogManager;
 import org.jspecify.annotations.Nullable;
 import raftkv.admin.ForeignInput;
-import raftkv.admin.Surroundings;
 import raftkv.admin.Tools;
 import raftkv.bucket.ObjectStore;
+import raftkv.command.Surroundings;
+import raftkv.command.UsageException;
 import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
@@ -17,7 +18,6 @@ import raftkv.node.contract.NodeFailure;
 import raftkv.server.runtime.MachineClock;
 import raftkv.server.runtime.ProcessEnd;
 import raftkv.storage.wal.WalConfig;
-import raftkv.tls.CertTool;
 
 /** The program: reads the options, runs a server, and ends with a documented exit code. */
 public final class Main {
@@ -48,15 +48,12 @@ public final class Main {
     if (Tools.isTool(arguments)) {
       System.exit(runTool(arguments).code());
     }
-    if (CertTool.isAsked(arguments)) {
-      System.exit(CertTool.run(arguments, System.out, System.err).code());
-    }
     prepare();
     OptionParser.Request request;
     try {
       request = OptionParser.parse(arguments, System.getenv(), version());
-    } catch (UsageError wrong) {
-      System.err.println("kv-server: " + wrong.sentence() + " (see kv-server --help)");
+    } catch (UsageException wrong) {
+      System.err.println("kv-server: " + wrong.getMessage() + " (see kv-server --help)");
       System.exit(ExitCode.USAGE.code());
       return;
     }

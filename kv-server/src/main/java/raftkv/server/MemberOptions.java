@@ -5,6 +5,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.command.UsageException;
 
 /**
  * Interprets the options that say how a node becomes a member, and at which address (safety rules
@@ -62,7 +63,7 @@ final class MemberOptions {
     boolean replace = OptionValues.isYes("--replace", options.replace);
     boolean replica = OptionValues.isYes("--replica", options.replica);
     if (contacts.isEmpty() && (replace || replica)) {
-      throw new UsageError(
+      throw new UsageException(
           (replace ? "--replace" : "--replica") + " needs --join with the address of a member");
     }
     boolean isFounder = contacts.isEmpty() || (peers.listedSelf() != null && !replace && !replica);
@@ -71,7 +72,7 @@ final class MemberOptions {
             contacts, required, defaultPeerAddress(), advertised, isFounder, replace, replica);
     NodeAddress own = joining.address();
     if (!isFounder && contacts.equals(List.of(own))) {
-      throw new UsageError(
+      throw new UsageException(
           "--join " + own + " is this node: use the address of an existing member");
     }
     return joining;
@@ -100,7 +101,7 @@ final class MemberOptions {
   private NodeAddress parseAdvertise(String text) {
     NodeAddress given = Addresses.parse("--advertise", text, port);
     if (!contacts.isEmpty() && NodeAddress.isWildcard(given.host())) {
-      throw new UsageError(
+      throw new UsageException(
           "--advertise "
               + given
               + " is not reachable by others: use this machine's name or address");

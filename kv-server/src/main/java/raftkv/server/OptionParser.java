@@ -1,23 +1,35 @@
 package raftkv.server;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import raftkv.admin.Surroundings;
 import raftkv.admin.Tools;
 import raftkv.admin.migration.EtcdFlags;
-import raftkv.errors.ExitCode;
-import raftkv.errors.StorageFailure;
-import raftkv.tls.CertTool;
+import raftkv.command.CommandTree;
+import raftkv.command.CommandTree.Group;
+import raftkv.command.Surroundings;
+import raftkv.command.UsageException;
 
 /** Parses the command line and the environment, which are both parameters. */
 public final class OptionParser {
   /** The command that shows the configuration instead of starting a node. */
   private static final String SHOW_CONFIG = "config";
+
+  private static final List<Group> GROUPS =
+      List.of(
+          new Group("The node", "config|id|data-dir"),
+          new Group("Addresses", "port|client-port|shed-.*|listen|advertise.*"),
+          new Group("Members", "peers|join.*|replace|replica"),
+          new Group("Security", "tls-.*|cluster-secret-.*|token-ttl"),
+          new Group("Logging and monitoring", "log-.*|slow-request-ms|http-.*"),
+          new Group("Elections", "election-.*|heartbeat-ms"),
+          new Group("Disk", ".*-log-bytes|disk-quota"),
+          new Group("Client sessions", ".*session.*|max-stored-answer-bytes"));
 
   private OptionParser() {}
 
@@ -34,16 +46,18 @@ public final class OptionParser {
    * Parses the arguments. Options that are missing are looked up in the environment, then in the
    * configuration file.
    *
-   * @throws UsageError if an option is unknown or invalid, or contradicts another one
+   * @throws UsageException if an option is unknown or invalid, or contradicts another one
    */
   public static Request parse(String[] arguments, Map<String, String> environment, String version) {
     boolean shows = arguments.length > 0 && arguments[0].equals(SHOW_CONFIG);
     String[] words = shows ? Arrays.copyOfRange(arguments, 1, arguments.length) : arguments;
     Options options = new Options();
     CommandLine line = commandLine(options, environment);
-    if (List.of(words).stream().anyMatch(OptionParser::asksForHelp)) {
-      // Comes first, so that help is shown even if other options are wrong.
-      return new Show(line.getUsageMessage(CommandLine.Help.Ansi.OFF).stripTrailing());
+    if (CommandTree.asksForHelp(List.of(words))) {
+      return new Show(CommandTree.help(line, GROUPS));
+    }
+    if (!shows && words.length > 0 && !words[0].startsWith("-")) {
+      throw unknownCommand(words[0]);
     }
     OptionSources sources = new OptionSources(environment, ConfigFile.NONE);
     CommandLine.ParseResult parsed = parse(line, words, sources);
@@ -67,29 +81,24 @@ public final class OptionParser {
     String[] words = file == null ? new String[0] : new String[] {"--config", file};
     Options options = new Options();
     CommandLine line = commandLine(options, environment);
-    try {
-      parse(line, words, new OptionSources(environment, ConfigFile.NONE));
-      if (options.config != null) {
-        OptionSources sources =
-            new OptionSources(environment, ConfigFile.read(options.config, line));
-        CommandLine.ParseResult parsed = parse(line, words, sources);
-        if (options.id != null) {
-          sources.emptyValues(parsed, OptionValues.directory(options, options.id));
-        }
+    parse(line, words, new OptionSources(environment, ConfigFile.NONE));
+    if (options.config != null) {
+      OptionSources sources = new OptionSources(environment, ConfigFile.read(options.config, line));
+      CommandLine.ParseResult parsed = parse(line, words, sources);
+      if (options.id != null) {
+        sources.emptyValues(parsed, OptionValues.directory(options, options.id));
       }
-      if (options.id == null) {
-        return null;
-      }
-      boolean joins = !options.join.isEmpty() || !options.joinRequired.isEmpty();
-      boolean isAlone =
-          options.peers.stream()
-              .map(String::strip)
-              .allMatch(p -> p.startsWith(options.id + "=") || p.equals("" + options.port));
-      return new Surroundings.ConfiguredNode(
-          options.id, OptionValues.directory(options, options.id), joins || isAlone);
-    } catch (UsageError wrong) {
-      throw new StorageFailure(ExitCode.USAGE, wrong.sentence());
     }
+    if (options.id == null) {
+      return null;
+    }
+    boolean joins = !options.join.isEmpty() || !options.joinRequired.isEmpty();
+    boolean isAlone =
+        options.peers.stream()
+            .map(String::strip)
+            .allMatch(p -> p.startsWith(options.id + "=") || p.equals("" + options.port));
+    return new Surroundings.ConfiguredNode(
+        options.id, OptionValues.directory(options, options.id), joins || isAlone);
   }
 
   /** Sets the options that the words name, and leaves the others as they are. */
@@ -98,22 +107,14 @@ public final class OptionParser {
     parse(commandLine(options, Map.of()), words.toArray(new String[0]), none);
   }
 
-  /** Arguments and variables are taken literally: no {@code @file}, no removal of quotes. */
   private static CommandLine commandLine(Options options, Map<String, String> environment) {
-    return new CommandLine(options)
-        .registerConverter(Path.class, new HomePaths(environment.getOrDefault("HOME", "")))
-        .setExpandAtFiles(false)
-        .setTrimQuotes(false)
-        .setInterpolateVariables(false)
-        .setOverwrittenOptionsAllowed(false);
+    return CommandTree.of(options, List.of())
+        .registerConverter(Path.class, new HomePaths(environment.getOrDefault("HOME", "")));
   }
 
   /** Describes the options of a node and the tools, for man pages and completion. */
   public static CommandLine model() {
-    CommandLine program = new CommandLine(new Options());
-    CertTool.describe(program);
-    Tools.describe(program);
-    return program;
+    return CommandTree.of(new Options(), Tools.NAMES.stream().map(Tools::create).toList());
   }
 
   private static CommandLine.ParseResult parse(
@@ -125,22 +126,23 @@ public final class OptionParser {
         return parsed;
       }
     } catch (CommandLine.UnmatchedArgumentException unknown) {
-      throw new UsageError(EtcdFlags.explain(unknown.getUnmatched()).orElse(firstLine(unknown)));
+      throw new UsageException(
+          EtcdFlags.explain(unknown.getUnmatched()).orElse(CommandTree.describe(unknown)));
     } catch (CommandLine.ParameterException wrong) {
-      throw new UsageError(sources.placeInFile(wrong.getArgSpec()) + firstLine(wrong));
+      throw new UsageException(
+          sources.placeInFile(wrong.getArgSpec()) + CommandTree.describe(wrong));
     }
     // picocli takes -hello for -h, and then reports no error.
-    throw new UsageError("unknown option: " + line.getUnmatchedArguments());
+    throw new UsageException(CommandTree.unexpected(line.getUnmatchedArguments().get(0), line));
   }
 
-  private static boolean asksForHelp(String argument) {
-    return argument.equals("--help") || argument.equals("-h");
-  }
-
-  private static String firstLine(CommandLine.ParameterException wrong) {
-    String message = String.valueOf(wrong.getMessage()).lines().findFirst().orElse("");
-    return wrong instanceof CommandLine.UnmatchedArgumentException
-        ? message.replace("Unknown option", "unknown option").replace("Unmatched", "unexpected")
-        : message;
+  private static UsageException unknownCommand(String name) {
+    List<String> known = new ArrayList<>(Tools.NAMES);
+    known.addAll(List.of(SHOW_CONFIG, "health", "--help", "--version"));
+    // Only the launcher for Unix has the command health.
+    known.remove(name);
+    String advice = "; to use a running cluster, run kv-cli. A node starts with options only";
+    return new UsageException(
+        "unknown command '" + name + "'" + CommandTree.suggestion(name, known).orElse(advice));
   }
 }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import raftkv.command.UsageException;
 
 /**
  * Where an option's value comes from if it is not on the command line: its environment variable,
@@ -63,7 +64,7 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
    * Returns a warning for each option that has its default because its line in the file is empty.
    *
    * @param dataDirectory the directory that the node would use
-   * @throws UsageError if that makes the node start a new store
+   * @throws UsageException if that makes the node start a new store
    */
   List<String> emptyValues(CommandLine.ParseResult parsed, Path dataDirectory) {
     List<String> warnings = new ArrayList<>();
@@ -75,7 +76,8 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
       String empty = file.path() + " line " + line + ": " + name(option) + " has no value";
       String advice = ": set it, or remove the line";
       if (name(option).equals("data-dir") && !Files.isDirectory(dataDirectory)) {
-        throw new UsageError(empty + ", so a new store would start in " + dataDirectory + advice);
+        throw new UsageException(
+            empty + ", so a new store would start in " + dataDirectory + advice);
       }
       warnings.add(empty + ", so its default applies" + advice);
     }

@@ -8,6 +8,7 @@ import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.etcd.EtcdVersion;
+import raftkv.command.UsageException;
 import raftkv.units.Durations;
 
 /** Checks and interprets the options. Works without picocli, which an embedded node may lack. */
@@ -49,11 +50,11 @@ final class OptionValues {
   private static ServerConfig.@Nullable ClientPort clientPort(Options options) {
     boolean sheds = isYes("--shed-without-leader", options.shedWithoutLeader);
     if (sheds && options.clientPort == null) {
-      throw new UsageError("--shed-without-leader needs --client-port");
+      throw new UsageException("--shed-without-leader needs --client-port");
     }
     Integer advertised = options.advertisedClientPort;
     if (advertised != null && options.clientPort == null) {
-      throw new UsageError("--advertise-client-port needs --client-port");
+      throw new UsageException("--advertise-client-port needs --client-port");
     }
     return options.clientPort == null
         ? null
@@ -65,15 +66,15 @@ final class OptionValues {
     try {
       return new EtcdVersion(text);
     } catch (IllegalArgumentException wrong) {
-      throw new UsageError("invalid --etcd-version '" + text + "': " + wrong.getMessage());
+      throw new UsageException("invalid --etcd-version '" + text + "': " + wrong.getMessage());
     }
   }
 
   private static Duration tokenTtl(String text) {
     Duration ttl =
-        Durations.parse(text, MAX_TOKEN_TTL_DAYS, why -> new UsageError("--token-ttl: " + why));
+        Durations.parse(text, MAX_TOKEN_TTL_DAYS, why -> new UsageException("--token-ttl: " + why));
     if (ttl.toSeconds() == 0) {
-      throw new UsageError("--token-ttl must be at least 1s");
+      throw new UsageException("--token-ttl must be at least 1s");
     }
     return ttl;
   }
@@ -96,7 +97,7 @@ final class OptionValues {
     return switch (word.toLowerCase(Locale.ROOT)) {
       case "yes", "true", "on", "1" -> true;
       case "no", "false", "off", "0" -> false;
-      default -> throw new UsageError("invalid " + option + " '" + word + "': use yes or no");
+      default -> throw new UsageException("invalid " + option + " '" + word + "': use yes or no");
     };
   }
 
@@ -114,7 +115,7 @@ final class OptionValues {
   private static int required(@Nullable Integer value, String option) {
     if (value == null) {
       String variable = OptionSources.PREFIX + option.substring(2).toUpperCase(Locale.ROOT);
-      throw new UsageError(option + " is required (or set " + variable + ")");
+      throw new UsageException(option + " is required (or set " + variable + ")");
     }
     return value;
   }
@@ -124,7 +125,7 @@ final class OptionValues {
       return Objects.requireNonNullElseGet(
           options.dataDirectory, () -> Path.of("data", "node" + id));
     } catch (InvalidPathException wrong) {
-      throw new UsageError("--data-dir: " + wrong.getMessage());
+      throw new UsageException("--data-dir: " + wrong.getMessage());
     }
   }
 
@@ -133,7 +134,7 @@ final class OptionValues {
     return switch (lower) {
       case "error", "warn", "info", "debug", "trace" -> lower;
       default ->
-          throw new UsageError(
+          throw new UsageException(
               "invalid --log-level '" + level + "': use error, warn, info, debug or trace");
     };
   }
@@ -144,7 +145,7 @@ final class OptionValues {
       case "file" -> ServerConfig.LogTarget.FILE;
       case "both" -> ServerConfig.LogTarget.BOTH;
       default ->
-          throw new UsageError("invalid --log-to '" + target + "': use console, file or both");
+          throw new UsageException("invalid --log-to '" + target + "': use console, file or both");
     };
   }
 }

@@ -11,20 +11,14 @@ import raftkv.api.etcd.EtcdVersion;
 /** The options as typed; {@link OptionValues} checks and interprets them. */
 @Command(
     name = "kv-server",
-    sortOptions = false,
-    usageHelpWidth = 80,
-    usageHelpAutoWidth = false,
-    headerHeading = "",
     header = "Runs one node of raft-kv, a replicated key-value store.%n",
-    synopsisHeading = "",
     customSynopsis = {
       "  kv-server --id 1 --port 9001                      a single node",
       "  kv-server --id 1 --port 9001 --peers 9002,9003    one of three local nodes",
       "  kv-server --id 1 --port 9001 --listen 0.0.0.0 \\",
       "      --peers 1=kv1:9001,2=kv2:9001,3=kv3:9001      one of three machines",
       "  kv-server --id 4 --port 9001 --listen 0.0.0.0 \\",
-      "      --join kv1:9001                               join a running cluster",
-      ""
+      "      --join kv1:9001                               join a running cluster"
     },
     footerHeading = "%n",
     footer = {

@@ -6,6 +6,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.command.UsageException;
 import raftkv.raft.NodeId;
 
 /**
@@ -38,7 +39,7 @@ record PeerList(
     for (String item : items) {
       int peerPort = Addresses.parsePort(item);
       if (!ports.add(peerPort)) {
-        throw new UsageError("--peers lists port " + peerPort + " twice");
+        throw new UsageException("--peers lists port " + peerPort + " twice");
       }
     }
     boolean listed = ports.contains(port);
@@ -55,7 +56,7 @@ record PeerList(
     }
     NodeAddress own = members.get(self);
     if (own == null || own.port() != port) {
-      throw new UsageError(
+      throw new UsageException(
           "--id "
               + self
               + " contradicts --port and --peers: bare ports get their ids in numeric order, so"
@@ -85,7 +86,7 @@ record PeerList(
     for (String item : items) {
       int equals = item.indexOf('=');
       if (equals <= 0) {
-        throw new UsageError(
+        throw new UsageException(
             "'"
                 + item
                 + "' in --peers has no id: if any peer has a host, all must be id=host:port");
@@ -93,15 +94,15 @@ record PeerList(
       NodeId member = nodeId(item.substring(0, equals).strip());
       NodeAddress address = Addresses.parse("--peers", item.substring(equals + 1).strip());
       if (members.put(member, address) != null) {
-        throw new UsageError("--peers lists node " + member + " twice");
+        throw new UsageException("--peers lists node " + member + " twice");
       }
       if (!addresses.add(address.toString())) {
-        throw new UsageError("--peers lists " + address + " twice");
+        throw new UsageException("--peers lists " + address + " twice");
       }
     }
     NodeAddress own = members.remove(self);
     if (own != null && own.port() != port) {
-      throw new UsageError(
+      throw new UsageException(
           "--port " + port + " contradicts --peers, which says that node " + self + " is " + own);
     }
     return new PeerList(self, members, own);
@@ -116,6 +117,6 @@ record PeerList(
     } catch (NumberFormatException notNumeric) {
       // The error below says what is expected.
     }
-    throw new UsageError("'" + text + "' is not a node id: use 1 to " + NodeId.MAX);
+    throw new UsageException("'" + text + "' is not a node id: use 1 to " + NodeId.MAX);
   }
 }

@@ -8,6 +8,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
+import raftkv.command.UsageException;
 import raftkv.tls.CallerRules;
 import raftkv.tls.TlsFiles;
 
@@ -27,7 +28,7 @@ final class SecurityOptions {
       return null;
     }
     if (certificate == null || key == null || authorities == null) {
-      throw new UsageError(
+      throw new UsageException(
           "TLS needs all of --tls-cert, --tls-key and --tls-ca, but "
               + (certificate == null ? "--tls-cert" : key == null ? "--tls-key" : "--tls-ca")
               + " is missing");
@@ -43,14 +44,14 @@ final class SecurityOptions {
             names("--tls-operators", options.tlsOperators),
             names("--tls-allowed-names", options.tlsAllowedNames));
     if (!callers.needsCertificate() && !callers.allowedNames().isEmpty()) {
-      throw new UsageError("--tls-allowed-names needs --tls-client-auth yes");
+      throw new UsageException("--tls-allowed-names needs --tls-client-auth yes");
     }
     return callers;
   }
 
   private static Set<String> names(String option, List<String> items) {
     if (items.stream().anyMatch(String::isBlank)) {
-      throw new UsageError(option + " has an empty name");
+      throw new UsageException(option + " has an empty name");
     }
     return items.stream().map(String::strip).collect(Collectors.toSet());
   }
@@ -59,13 +60,13 @@ final class SecurityOptions {
     return switch (word.toLowerCase(Locale.ROOT)) {
       case "http1" -> true;
       case "h2" -> false;
-      default -> throw new UsageError("invalid --tls-prefer '" + word + "': use http1 or h2");
+      default -> throw new UsageException("invalid --tls-prefer '" + word + "': use http1 or h2");
     };
   }
 
   private static void checkPlaintext(Options options, CallerRules callers) {
     if (callers.listsNames()) {
-      throw new UsageError(
+      throw new UsageException(
           "--tls-operators and --tls-allowed-names need --tls-cert, --tls-key and --tls-ca");
     }
     try {
@@ -73,7 +74,7 @@ final class SecurityOptions {
       NodeAddress.checkPlaintext(options.join);
       NodeAddress.checkPlaintext(Stream.ofNullable(options.advertise).toList());
     } catch (IllegalArgumentException needsTls) {
-      throw new UsageError(String.valueOf(needsTls.getMessage()));
+      throw new UsageException(String.valueOf(needsTls.getMessage()));
     }
   }
 
@@ -82,7 +83,7 @@ final class SecurityOptions {
     boolean optional =
         OptionValues.isYes("--cluster-secret-optional", options.clusterSecretOptional);
     if (file == null && optional) {
-      throw new UsageError("--cluster-secret-optional needs --cluster-secret-file");
+      throw new UsageException("--cluster-secret-optional needs --cluster-secret-file");
     }
     return file == null ? null : new ServerConfig.Secret(file, optional);
   }

@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.api.etcd.EtcdVersion;
+import raftkv.command.UsageException;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
 import raftkv.tls.TlsFiles;
@@ -69,19 +70,19 @@ public record ServerConfig(
   public ServerConfig {
     peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
     if (upgradeDelaySeconds < 0) {
-      throw new UsageError("--upgrade-delay-seconds " + upgradeDelaySeconds + " is negative");
+      throw new UsageException("--upgrade-delay-seconds " + upgradeDelaySeconds + " is negative");
     }
     if (slowRequestMs < 0) {
-      throw new UsageError("--slow-request-ms " + slowRequestMs + " is negative");
+      throw new UsageException("--slow-request-ms " + slowRequestMs + " is negative");
     }
     if (clientPort != null && clientPort.number() == port) {
-      throw new UsageError("--client-port and --port must differ");
+      throw new UsageException("--client-port and --port must differ");
     }
     if (clientPort != null && http != null && clientPort.number() == http.port()) {
-      throw new UsageError("--client-port and --http-port must differ");
+      throw new UsageException("--client-port and --http-port must differ");
     }
     if (http != null && http.isSecured() && tls == null) {
-      throw new UsageError("--http-tls yes needs --tls-cert, --tls-key and --tls-ca");
+      throw new UsageException("--http-tls yes needs --tls-cert, --tls-key and --tls-ca");
     }
   }
 
@@ -176,14 +177,14 @@ public record ServerConfig(
     /** Checks that the times fit together. */
     public Times {
       if (heartbeatMs < 1 || electionTimeoutMinMs < 2 * heartbeatMs) {
-        throw new UsageError(
+        throw new UsageException(
             "--heartbeat-ms "
                 + heartbeatMs
                 + " must be positive and at most half of --election-timeout-min-ms "
                 + electionTimeoutMinMs);
       }
       if (electionTimeoutMaxMs <= electionTimeoutMinMs) {
-        throw new UsageError(
+        throw new UsageException(
             "--election-timeout-max-ms "
                 + electionTimeoutMaxMs
                 + " must be greater than --election-timeout-min-ms "
@@ -208,13 +209,14 @@ public record ServerConfig(
     /** Checks the ranges. */
     public Snapshots {
       if (logBytes != null && logBytes < 1) {
-        throw new UsageError("--snapshot-log-bytes " + logBytes + " must be positive");
+        throw new UsageException("--snapshot-log-bytes " + logBytes + " must be positive");
       }
       if (diskQuotaBytes != 0 && diskQuotaBytes < MIN_QUOTA_BYTES) {
-        throw new UsageError("--disk-quota " + diskQuotaBytes + " is below the minimum of 256MiB");
+        throw new UsageException(
+            "--disk-quota " + diskQuotaBytes + " is below the minimum of 256MiB");
       }
       if (retainedLogBytes < 0) {
-        throw new UsageError("--retained-log-bytes " + retainedLogBytes + " is negative");
+        throw new UsageException("--retained-log-bytes " + retainedLogBytes + " is negative");
       }
     }
   }

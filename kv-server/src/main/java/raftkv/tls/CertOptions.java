@@ -7,23 +7,22 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import raftkv.command.Invocation;
+import raftkv.command.Tool;
+import raftkv.errors.ExitCode;
 
 /** The words after {@code kv-server cert}, as typed. */
 @Command(
-    name = "kv-server cert",
-    sortOptions = false,
-    usageHelpWidth = 80,
+    name = "cert",
     header = "Creates a cluster's TLS certificates.%n",
-    synopsisHeading = "",
     customSynopsis = {
       "  kv-server cert init --nodes 1=kv1,2=kv2,3=kv3   a CA and all nodes",
       "  kv-server cert node 4=kv4                       a node that joins later",
       "  kv-server cert client NAME                      an application",
       "  kv-server cert operator NAME                    an administrator",
-      "  kv-server cert renew [DIR...]                   new keys, same names",
-      ""
+      "  kv-server cert renew [DIR...]                   new keys, same names"
     })
-final class CertOptions {
+public final class CertOptions implements Tool {
   @Parameters(hidden = true)
   List<String> words = new ArrayList<>();
 
@@ -54,9 +53,13 @@ final class CertOptions {
       description = "Validity period in days. Default: 365.")
   int days = 365;
 
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Show this help and exit.")
-  boolean help;
+  @Override
+  public boolean takesPaths() {
+    return false;
+  }
+
+  @Override
+  public ExitCode run(Invocation call) {
+    return CertTool.run(this, call.out());
+  }
 }

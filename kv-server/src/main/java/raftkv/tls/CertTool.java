@@ -18,12 +18,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import picocli.CommandLine;
 import raftkv.address.NodeAddress;
+import raftkv.command.UsageException;
+import raftkv.errors.Causes;
 import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.identity.Identity;
 import raftkv.identity.Identity.Role;
-import raftkv.os.LineFeeds;
 import raftkv.os.OperatingSystem;
 
 /**
@@ -36,8 +37,7 @@ import raftkv.os.OperatingSystem;
  *   certs/client-web/   likewise
  * </pre>
  */
-public final class CertTool {
-  private static final String COMMAND = "cert";
+final class CertTool {
   private static final String DEFAULT_CLUSTER = "raftkv";
   private static final int MAX_DAYS = 3_650;
   private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1?[0-9]{1,2})";
@@ -61,61 +61,17 @@ public final class CertTool {
     this.authority = options.directory.resolve("authority");
   }
 
-  /** The command line is not valid. */
-  private static final class WrongWords extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    WrongWords(String sentence) {
-      super(sentence);
-    }
-  }
-
-  /** Whether the command line asks for certificates, instead of a node. */
-  public static boolean isAsked(String[] arguments) {
-    return arguments.length > 0 && arguments[0].equals(COMMAND);
-  }
-
-  /** Adds the command to a description of the program, for man pages and completion. */
-  public static void describe(CommandLine program) {
-    CommandLine command = new CommandLine(new CertOptions()).setCommandName(COMMAND);
-    program.addSubcommand(COMMAND, command);
-  }
-
-  /**
-   * Runs the command.
-   *
-   * @param arguments all words of the command line
-   * @param stdout for what was made
-   * @param stderr for an error
-   * @return the exit code
-   */
-  public static ExitCode run(String[] arguments, PrintStream stdout, PrintStream stderr) {
-    PrintStream out = LineFeeds.of(stdout);
-    PrintStream err = LineFeeds.of(stderr);
-    CertOptions options = new CertOptions();
-    CommandLine line =
-        new CommandLine(options)
-            .setExpandAtFiles(false)
-            .setTrimQuotes(false)
-            .setInterpolateVariables(false);
+  static ExitCode run(CertOptions options, PrintStream out) {
     try {
-      line.parseArgs(List.of(arguments).subList(1, arguments.length).toArray(new String[0]));
-      if (options.help) {
-        out.println(line.getUsageMessage(CommandLine.Help.Ansi.OFF).stripTrailing());
-      } else {
-        new CertTool(options, out).run();
-      }
+      new CertTool(options, out).run();
       return ExitCode.CLEAN;
-    } catch (CommandLine.ParameterException | WrongWords | IllegalArgumentException wrong) {
-      String sentence = String.valueOf(wrong.getMessage()).lines().findFirst().orElse("");
-      err.println("kv-server cert: " + sentence + " (see kv-server cert --help)");
-      return ExitCode.USAGE;
+    } catch (IllegalArgumentException wrong) {
+      throw new UsageException(Causes.message(wrong).lines().findFirst().orElse(""));
     } catch (IOException unwritable) {
-      err.println("kv-server cert: cannot write a file: " + describe(unwritable));
-      return ExitCode.UNAVAILABLE;
+      throw new StorageFailure(
+          ExitCode.UNAVAILABLE, "cannot write a file: " + describe(unwritable));
     } catch (TlsFault fault) {
-      err.println("kv-server cert: " + fault.sentence());
-      return ExitCode.UNAVAILABLE;
+      throw new StorageFailure(ExitCode.UNAVAILABLE, fault.sentence());
     }
   }
 
@@ -128,14 +84,14 @@ public final class CertTool {
         + (error instanceof FileAlreadyExistsException ? " already exists" : "");
   }
 
-  private void run() throws WrongWords, TlsFault, IOException {
+  private void run() throws TlsFault, IOException {
     if (options.days < 1 || options.days > MAX_DAYS) {
-      throw new WrongWords("--days " + options.days + " is not between 1 and " + MAX_DAYS);
+      throw new UsageException("--days " + options.days + " is not between 1 and " + MAX_DAYS);
     }
     List<String> words = options.words;
     String what = words.isEmpty() ? "" : words.get(0);
     if (!what.equals("init") && (!options.nodes.isEmpty() || options.cluster != null)) {
-      throw new WrongWords("--nodes and --cluster apply only to 'init'");
+      throw new UsageException("--nodes and --cluster apply only to 'init'");
     }
     switch (what) {
       case "init" -> init(words.subList(1, words.size()));
@@ -143,18 +99,19 @@ public final class CertTool {
       case "client" -> single(Role.CLIENT, words);
       case "operator" -> single(Role.OPERATOR, words);
       case "renew" -> renew(words.subList(1, words.size()));
-      default -> throw new WrongWords("expected a command: init, node, client, operator or renew");
+      default ->
+          throw new UsageException("expected a command: init, node, client, operator or renew");
     }
   }
 
-  private void init(List<String> surplus) throws WrongWords, TlsFault, IOException {
+  private void init(List<String> surplus) throws TlsFault, IOException {
     if (!surplus.isEmpty()) {
-      throw new WrongWords("unexpected arguments after 'init': " + surplus);
+      throw new UsageException("unexpected arguments after 'init': " + surplus);
     }
     String cluster = options.cluster == null ? DEFAULT_CLUSTER : options.cluster;
     Map<Identity, Set<String>> nodes = nodes(cluster, options.nodes, "--nodes");
     if (nodes.isEmpty()) {
-      throw new WrongWords("--nodes is required, as in --nodes 1=kv1,2=kv2,3=kv3");
+      throw new UsageException("--nodes is required, as in --nodes 1=kv1,2=kv2,3=kv3");
     }
     refuseToReplace(authority);
     CertificateAuthority made = CertificateAuthority.create(cluster);
@@ -170,16 +127,16 @@ public final class CertTool {
   }
 
   /** Issues certificates for further nodes from the CA that exists (safety rule 13.16). */
-  private void addNodes(List<String> items) throws WrongWords, TlsFault, IOException {
+  private void addNodes(List<String> items) throws TlsFault, IOException {
     if (NodeAddress.items(items).isEmpty()) {
-      throw new WrongWords("'node' needs an id and a host, as in: cert node 4=kv4");
+      throw new UsageException("'node' needs an id and a host, as in: cert node 4=kv4");
     }
     CertificateAuthority known = authority();
     writeAll(known, issueAll(known, nodes(clusterOfNodes(), items, "'node'")));
   }
 
   private Map<Identity, CertificateAuthority.Credentials> issueAll(
-      CertificateAuthority by, Map<Identity, Set<String>> nodes) throws WrongWords, TlsFault {
+      CertificateAuthority by, Map<Identity, Set<String>> nodes) throws TlsFault {
     for (Identity node : nodes.keySet()) {
       refuseToReplace(folder(node));
     }
@@ -200,13 +157,13 @@ public final class CertTool {
   }
 
   /** The nodes and their hosts. A port is ignored, so that the list of --peers can be used. */
-  private static Map<Identity, Set<String>> nodes(String cluster, List<String> lists, String place)
-      throws WrongWords {
+  private static Map<Identity, Set<String>> nodes(
+      String cluster, List<String> lists, String place) {
     Map<Identity, Set<String>> nodes = new TreeMap<>(BY_NUMBER);
     for (String item : NodeAddress.items(lists)) {
       int equals = item.indexOf('=');
       if (equals < 1) {
-        throw new WrongWords("'" + item + "' in " + place + " is not id=host");
+        throw new UsageException("'" + item + "' in " + place + " is not id=host");
       }
       Identity node = new Identity(cluster, Role.NODE, item.substring(0, equals).strip());
       nodes
@@ -217,13 +174,13 @@ public final class CertTool {
     return nodes;
   }
 
-  private static String host(String text) throws WrongWords {
+  private static String host(String text) {
     String host = NodeAddress.parse(text, NodeAddress.MAX_PORT).host();
     // Neither the final dot of a name nor the zone of an address is part of a certificate.
     String name = host.replaceFirst("\\.$|%.*", "");
     boolean isValid = name.contains(":") || name.matches(name.matches("[0-9.]+") ? IPV4 : DNS_NAME);
     if (!isValid) {
-      throw new WrongWords(
+      throw new UsageException(
           "'"
               + host
               + "' cannot be in a certificate: use an IP address, or a host name of ASCII letters,"
@@ -232,9 +189,9 @@ public final class CertTool {
     return name;
   }
 
-  private void single(Role role, List<String> words) throws WrongWords, TlsFault, IOException {
+  private void single(Role role, List<String> words) throws TlsFault, IOException {
     if (words.size() != 2) {
-      throw new WrongWords("'" + role.word() + "' needs one name");
+      throw new UsageException("'" + role.word() + "' needs one name");
     }
     CertificateAuthority known = authority();
     Identity identity = new Identity(clusterOfNodes(), role, words.get(1));
@@ -319,9 +276,9 @@ public final class CertTool {
     return options.directory.resolve(identity.role().word() + (node ? "" : "-") + identity.name());
   }
 
-  private static void refuseToReplace(Path folder) throws WrongWords {
+  private static void refuseToReplace(Path folder) {
     if (Files.exists(folder)) {
-      throw new WrongWords(
+      throw new UsageException(
           folder + " already exists: use 'renew' or another --dir, or move it away");
     }
   }

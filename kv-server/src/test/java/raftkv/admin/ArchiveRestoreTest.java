@@ -24,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import raftkv.command.Progress;
+import raftkv.command.Surroundings;
 import raftkv.raft.ClusterId;
 import raftkv.state.model.CompareAndSet;
 import raftkv.state.model.Condition;

@@ -1,6 +1,5 @@
 package raftkv.admin;
 
-import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.admin.MemoryBucket.URL;
 import static raftkv.errors.ExitCode.CLEAN;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -22,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
+import raftkv.command.Surroundings;
 import raftkv.raft.ClusterId;
 
 /** What the tools read from a bucket with five chains, and what they refuse before reading. */

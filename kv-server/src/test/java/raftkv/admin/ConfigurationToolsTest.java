@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.raft.ClusterId;
 import raftkv.raft.EntryKind;

@@ -28,6 +28,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.admin.etcd.EtcdSnapshot;
+import raftkv.command.Progress;
+import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
 import raftkv.ports.DiskFile;
 import raftkv.raft.Bytes;

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.command.Progress;
+import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
 import raftkv.os.LineFeeds;
 import raftkv.ports.Disk;
@@ -313,20 +315,14 @@ final class LargeValueToolsTest {
 
   private String restore(ExitCode expected, Path from, String... flags) {
     target = fresh();
-    List<String> words = new ArrayList<>(List.of(flags));
+    List<String> words = new ArrayList<>(List.of("restore"));
+    words.addAll(List.of(flags));
     words.addAll(List.of(from.toString(), "--uncommitted", "--data-dir=" + target));
     words.addAll(List.of("--id=1", "--members=1,2,3", "--cluster=new"));
+    Surroundings surroundings = new Surroundings(Surroundings.NONE.stores(), file -> null, disks);
+    String[] arguments = words.toArray(String[]::new);
     return printed(
-        expected,
-        new RestoreTool(
-                printer,
-                printer,
-                disks,
-                quiet,
-                task -> {},
-                new Downloads(Surroundings.NONE.stores(), task -> {}),
-                file -> null)
-            .run(words, 0));
+        expected, Tools.run(arguments, printer, printer, () -> 0, 0, task -> {}, surroundings));
   }
 
   private String verify(ExitCode expected, Path directory) {

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.archive.FileName;
+import raftkv.command.Surroundings;
 
 /** The time and age that a restore prints, for each kind of source. */
 @Tag("long")

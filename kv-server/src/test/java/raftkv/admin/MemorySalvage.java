@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import raftkv.command.Progress;
 import raftkv.ports.Disk;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;

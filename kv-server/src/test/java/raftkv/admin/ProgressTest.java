@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
+import raftkv.command.Progress;
 
 /** The progress lines of offline tools. */
 final class ProgressTest {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.security.crypto.bcrypt.BCrypt;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.archive.ArchiveWriter;
+import raftkv.command.Surroundings;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 import raftkv.storage.DataDirectory;

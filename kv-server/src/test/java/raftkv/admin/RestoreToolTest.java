@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.command.Progress;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.DiskFile;
@@ -289,12 +290,12 @@ final class RestoreToolTest {
     String[] rest = {"--members", "1,2,3", "--cluster", "word", "--data-dir"};
     String absent = temporary.resolve("absent").toString();
 
-    assertRefused(ExitCode.USAGE, "FILE is required", "restore");
+    assertRefused(ExitCode.USAGE, "FILE|URL is required", "restore");
     assertRefused(ExitCode.USAGE, "--id is required", with(rest, absent));
     assertRefused(ExitCode.USAGE, "not a node id from 1 to 255", with(rest, absent, "--id", "0"));
     assertRefused(ExitCode.USAGE, "does not contain --id 4", with(rest, absent, "--id", "4"));
     assertRefused(ExitCode.USAGE, "--id is given twice", with(rest, absent, "--id=1", "--id=1"));
-    assertRefused(ExitCode.USAGE, "unknown option --force", with(rest, absent, "--force"));
+    assertRefused(ExitCode.USAGE, "unknown option '--force'", with(rest, absent, "--force"));
     assertRefused(ExitCode.USAGE, "is not empty", with(rest, full.toString(), "--id", "1"));
     Files.delete(backup);
     assertRefused(ExitCode.UNAVAILABLE, "does not exist", with(rest, absent, "--id", "1"));

@@ -7,6 +7,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import raftkv.command.Progress;
+import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
 import raftkv.state.KvStateMachine;
 

@@ -20,10 +20,12 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine.Model.OptionSpec;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
+import raftkv.server.OptionParser;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.FileDisk;
 import raftkv.storage.NodeFiles;
@@ -193,13 +195,29 @@ final class ToolsTest {
     refused(ExitCode.IDENTITY, "is a directory", "snapshot-dump", foreign.toString());
     refused(
         ExitCode.IDENTITY, "not a snapshot", "snapshot-dump", foreign.resolve("a.txt").toString());
-    refused(ExitCode.USAGE, "[--json] DIR", "wal-dump");
-    refused(ExitCode.USAGE, "[--json] DIR", "verify", "a", "b");
-    refused(ExitCode.USAGE, "[--json] FILE", "snapshot-dump", "--all");
-    assertThat(run("verify", "--help").out)
-        .containsExactly(
-            "kv-server verify [--replay] [--max-age DURATION] [--from-cluster ID]"
-                + " [--scratch-dir DIR] [--json] DIR|FILE|URL");
+    refused(ExitCode.USAGE, "a path is required (see kv-server wal-dump --help)", "wal-dump");
+    refused(ExitCode.USAGE, "unexpected argument 'b'", "verify", "a", "b");
+    refused(ExitCode.USAGE, "unknown option '--all'", "snapshot-dump", "--all");
+    refused(ExitCode.USAGE, "did you mean --replay?", "verify", "a", "--reply");
+    refused(ExitCode.UNAVAILABLE, "verify does not exist", "verify", "verify");
+  }
+
+  @Test
+  void theHelpOfEveryToolExplainsEachOption() {
+    assertThat(OptionParser.model().getSubcommands())
+        .hasSize(7)
+        .allSatisfy(
+            (name, tool) -> {
+              Run help = run(name, "--wrong", "--help");
+              String text = String.join("", help.out).replace(" ", "");
+
+              assertThat(help.code).isEqualTo(ExitCode.CLEAN);
+              assertThat(help.out).allMatch(line -> line.length() <= 80);
+              for (OptionSpec option : tool.getCommandSpec().options()) {
+                assertThat(text)
+                    .contains(option.longestName(), option.description()[0].replace(" ", ""));
+              }
+            });
   }
 
   /** The exit code is that of a start on the same files. */

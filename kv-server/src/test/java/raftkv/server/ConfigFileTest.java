@@ -14,7 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.admin.Surroundings.ConfiguredNode;
+import raftkv.command.Surroundings.ConfiguredNode;
+import raftkv.command.UsageException;
 
 class ConfigFileTest {
   @TempDir private Path directory;
@@ -140,7 +141,7 @@ class ConfigFileTest {
     String path = file(text, StandardCharsets.UTF_8);
 
     assertThatThrownBy(() -> parse(Map.of(), "--id", "1", "--config", path))
-        .isInstanceOf(UsageError.class)
+        .isInstanceOf(UsageException.class)
         .hasMessageContaining(sentence);
   }
 

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 import raftkv.admin.migration.EtcdFlags;
+import raftkv.command.UsageException;
 
 final class EtcdFlagsTest {
   @ParameterizedTest
@@ -21,12 +22,12 @@ final class EtcdFlagsTest {
           --data-dir d --heartbeat-interval=100 | --heartbeat-interval is a flag of etcd: use --heartbeat-ms
           -wal-dir=/wal                         | --wal-dir is a flag of etcd: the log
           --bogus --experimental-anything       | --experimental-anything is a flag of etcd:
-          --id 1 --port 9001 --names            | unknown option: '--names'
+          --id 1 --port 9001 --names            | unknown option '--names'
           --id 1 --port 9001 name               | unexpected argument
           """)
   void flagOfEtcdIsAnswered(String line, String answer) {
     assertThatThrownBy(() -> OptionParser.parse(line.split(" "), Map.of(), "test"))
-        .isInstanceOf(UsageError.class)
+        .isInstanceOf(UsageException.class)
         .hasMessageStartingWith(answer);
   }
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.address.NodeAddress;
+import raftkv.command.UsageException;
 
 final class MemberOptionsTest {
   private static final String FOUR = "--id 4 --port 9001 ";
@@ -137,7 +138,7 @@ final class MemberOptionsTest {
           """)
   void mistakeIsExplained(String options, String part) {
     assertThatThrownBy(() -> config(FOUR + options))
-        .isInstanceOf(UsageError.class)
+        .isInstanceOf(UsageException.class)
         .hasMessageContaining(part);
   }
 

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.Command;
 import raftkv.address.NodeAddress;
+import raftkv.command.UsageException;
 import raftkv.raft.NodeId;
 
 class OptionParserTest {
@@ -162,9 +163,16 @@ class OptionParserTest {
           --id 0 --port 9001                                 | '0' is not a node id
           --id 256 --port 9001                               | '256' is not a node id
           --id x --port 9001                                 | 'x' is not an int
-          --id 1 --port 9001 --bogus                         | unknown option: '--bogus'
+          --id 1 --port 9001 --bogus                         | unknown option '--bogus'
+          --id 1 --port 9001 --peer 9002                     | '--peer'; did you mean --peers?
+          --id 1 --port 9001 --http-lisen=::1                | '--http-lisen'; did you mean --http-listen?
+          --id 1 --port 9001 --data d                        | did you mean --data-dir?
+          -id 1 --port 9001                                  | did you mean --id?
+          verfy data                                         | unknown command 'verfy'; did you mean verify?
+          version                                            | did you mean --version?
+          put k v                                            | unknown command 'put'; to use a running cluster, run kv-cli
           --id 1 --port 9001 extra                           | unexpected argument
-          --id 1 --id 2 --port 9001                          | should be specified only once
+          --id 1 --id 2 --port 9001                          | --id is given twice
           --id 3 --port 9001 --peers 9002,9003               | port 9001 is node 1 of [9001, 9002, 9003]
           --id 4 --port 9001 --peers 9002,9003               | --id 4 contradicts
           --id 1 --port 9001 --peers 9001,9001,9002          | lists port 9001 twice
@@ -190,7 +198,7 @@ class OptionParserTest {
           """)
   void wrongOptionsAreOneSentence(String arguments, String part) {
     assertThatThrownBy(() -> config(arguments))
-        .isInstanceOf(UsageError.class)
+        .isInstanceOf(UsageException.class)
         .hasMessageContaining(part)
         .message()
         .doesNotContain("\n");
@@ -204,6 +212,21 @@ class OptionParserTest {
     assertThat(((OptionParser.Show) request).text())
         .contains("--peers", "--data-dir", "--advertise", "KV_DATA_DIR", "a single node")
         .contains("Exit codes");
+  }
+
+  @Test
+  void helpListsEachOptionOnceUnderAHeading() {
+    OptionParser.Request request = OptionParser.parse(new String[] {"--help"}, Map.of(), "1.2");
+    String help = ((OptionParser.Show) request).text();
+
+    assertThat(help).containsSubsequence("Members:", "--join=", "Security:", "--tls-ca=");
+    assertThat(OptionParser.model().getCommandSpec().options())
+        .allSatisfy(
+            option ->
+                assertThat(help.lines())
+                    .filteredOn(
+                        line -> line.matches(".{6}" + option.longestName() + "(=|\\[|  ).*"))
+                    .hasSize(1));
   }
 
   /** A terminal would wrap longer lines a second time. */

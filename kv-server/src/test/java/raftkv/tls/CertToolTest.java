@@ -23,6 +23,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.admin.Tools;
 import raftkv.errors.ExitCode;
 import raftkv.identity.Identity;
 
@@ -171,7 +172,8 @@ final class CertToolTest {
         "init --nodes 1=a --cluster A_B     | 'A_B' is not a valid cluster name",
         "init --nodes 1=a --days 0          | --days 0 is not between",
         "init --nodes 1=a more              | unexpected arguments after 'init'",
-        "init --nodes 1=a --colour red      | Unknown option",
+        "init --nodes 1=a --colour red      | unknown option '--colour'",
+        "init --node 1=a                    | did you mean --nodes?",
         "client                             | 'client' needs one name",
         "client web --cluster other         | apply only to 'init'",
         "node                               | 'node' needs an id and a host",
@@ -210,7 +212,7 @@ final class CertToolTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     ExitCode code =
-        CertTool.run(all.toArray(new String[0]), new PrintStream(out), new PrintStream(err));
+        Tools.run(all.toArray(new String[0]), new PrintStream(out), new PrintStream(err));
     return new Result(
         code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
   }

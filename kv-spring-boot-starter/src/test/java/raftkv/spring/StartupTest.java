@@ -32,12 +32,12 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
+import raftkv.admin.Tools;
 import raftkv.client.AuthCalls;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.Permission;
 import raftkv.testing.KvCluster;
-import raftkv.tls.CertTool;
 
 @ExtendWith(OutputCaptureExtension.class)
 final class StartupTest {
@@ -306,6 +306,6 @@ final class StartupTest {
 
   private static void cert(String... words) {
     String[] all = Stream.concat(Stream.of("cert"), Stream.of(words)).toArray(String[]::new);
-    assertThat(CertTool.run(all, System.out, System.err).name()).isEqualTo("CLEAN");
+    assertThat(Tools.run(all, System.out, System.err).name()).isEqualTo("CLEAN");
   }
 }

@@ -6,10 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import raftkv.admin.Tools;
 import raftkv.client.TlsConfig;
-import raftkv.tls.CertTool;
 
-/** Certificates for three nodes, a client and an operator, made by {@link CertTool}. */
+/** Certificates for three nodes, a client and an operator, made by {@code kv-server cert}. */
 public final class Certificates {
   private final Path directory;
 
@@ -43,7 +43,7 @@ public final class Certificates {
     command.addAll(List.of("--dir", directory.toString()));
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream console = new PrintStream(output, true, StandardCharsets.UTF_8);
-    if (CertTool.run(command.toArray(String[]::new), console, console).code() != 0) {
+    if (Tools.run(command.toArray(String[]::new), console, console).code() != 0) {
       throw new AssertionError(output.toString(StandardCharsets.UTF_8));
     }
   }

@@ -14,7 +14,6 @@ import raftkv.admin.Tools;
 import raftkv.cli.Cli;
 import raftkv.cli.common.Terminal;
 import raftkv.server.OptionParser;
-import raftkv.tls.CertTool;
 
 /**
  * Checks commands of kv-cli and kv-server without executing them. An incomplete command passes,
@@ -95,9 +94,6 @@ final class CommandCheck {
     String[] arguments = {command, "--help"};
     if (Tools.isTool(arguments)) {
       return Output.of(stream -> Tools.run(arguments, stream, stream).code()).text();
-    }
-    if (CertTool.isAsked(arguments)) {
-      return Output.of(stream -> CertTool.run(arguments, stream, stream).code()).text();
     }
     return ((OptionParser.Show) OptionParser.parse(arguments, Map.of(), "test")).text();
   }

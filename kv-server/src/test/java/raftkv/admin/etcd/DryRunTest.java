@@ -301,7 +301,8 @@ final class DryRunTest extends DryRunFixture {
     assertError(withFlags(single(), "--auto-compaction-retention 1w"), "must be hours");
     assertError(withFlags(single(), "--name=a b"), "'b' is not a flag of etcd");
     assertError(run(saved("empty")), "found no settings of etcd");
-    assertError(run(saved("empty"), "--id", "1"), "unknown option --id");
+    assertError(run(saved("empty"), "--id", "1"), "--dry-run takes no --id");
+    assertError(run(saved("empty"), "--cluster", "--dry-run"), "--dry-run takes no --cluster");
     assertError(run(new byte[100], "--", "--name=a"), "needs a snapshot written by etcd");
 
     assertThat(withFlags(single().member("[1]"), "--name=a").code()).isEqualTo(ExitCode.DAMAGED);

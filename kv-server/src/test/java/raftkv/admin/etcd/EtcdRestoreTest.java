@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import raftkv.admin.Surroundings;
 import raftkv.admin.Tools;
+import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
 
 /** {@code kv-server restore} with a snapshot of etcd. */

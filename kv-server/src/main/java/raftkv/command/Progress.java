@@ -1,19 +1,23 @@
-package raftkv.admin;
+package raftkv.command;
 
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import raftkv.archive.ArchiveException;
 import raftkv.ports.Disk;
 import raftkv.storage.ReadOnlyDisk;
+import raftkv.storage.io.IoCause;
 
 /**
  * Tells the operator what a tool is reading. It reports the progress of a long run every few
  * seconds, and knows the names of the files.
  */
-final class Progress {
-  static final long INTERVAL_NANOS = 5_000_000_000L;
+public final class Progress {
+  public static final long INTERVAL_NANOS = 5_000_000_000L;
   private static final long MEGABYTE = 1_000_000;
 
   private final Consumer<String> lines;
@@ -24,34 +28,44 @@ final class Progress {
   private long readBytes;
   private long reportedNanos;
 
-  Progress(Consumer<String> lines, LongSupplier clock) {
+  public Progress(Consumer<String> lines, LongSupplier clock) {
     this.lines = lines;
     this.clock = clock;
     this.reportedNanos = clock.getAsLong();
   }
 
   /** Opens a directory whose reads count as progress. */
-  Disk reading(Path directory) {
+  public Disk reading(Path directory) {
     return new ReadOnlyDisk(directory, this::advance, this::nameOf);
   }
 
   /** What messages call a file or directory: its path, or the URL of a download. */
-  String nameOf(Path path) {
+  public String nameOf(Path path) {
     return names.apply(path);
   }
 
-  void nameFilesBy(Function<Path, String> newNames) {
+  /** The cause of a failure, with that name of its file. */
+  public String describe(IOException failure) {
+    if (failure instanceof NoSuchFileException missing && missing.getFile() != null) {
+      return nameOf(Path.of(missing.getFile())) + " does not exist";
+    }
+    return failure instanceof ArchiveException unusable
+        ? unusable.problem(names).message()
+        : IoCause.of(failure);
+  }
+
+  public void nameFilesBy(Function<Path, String> newNames) {
     names = newNames;
   }
 
   /** Begins a phase that reads about that many bytes; 0 if unknown. */
-  void begin(String nextPhase, long expectedBytes) {
+  public void begin(String nextPhase, long expectedBytes) {
     phase = nextPhase;
     totalBytes = expectedBytes;
     readBytes = 0;
   }
 
-  void advance(long bytes) {
+  public void advance(long bytes) {
     // A phase may read some bytes twice.
     readBytes = totalBytes == 0 ? readBytes + bytes : Math.min(totalBytes, readBytes + bytes);
     long now = clock.getAsLong();
@@ -63,16 +77,16 @@ final class Progress {
   }
 
   /** Prints a line at once. */
-  void note(String line) {
+  public void note(String line) {
     lines.accept(line);
   }
 
   /** The clock, for a tool that reports how long it took. */
-  long nowNanos() {
+  public long nowNanos() {
     return clock.getAsLong();
   }
 
-  static String megabytes(long bytes) {
+  public static String megabytes(long bytes) {
     return String.format(Locale.ROOT, "%,d MB", bytes / MEGABYTE);
   }
 }
