@@ -11,7 +11,8 @@
 # otherwise extend them, and take longer to notice a hung leader.
 #
 # Each step checks its claims. The script ends with an exit code other than zero at the first claim that does
-# not hold. The output is also written to demo_step1.log to demo_step6.log in the current directory.
+# not hold, except that a missed time limit fails it only after the last step. The output is also written to
+# demo_step1.log to demo_step6.log in the current directory.
 set -euo pipefail
 
 home=$(CDPATH='' cd "$(dirname "$0")/.." && pwd)
@@ -39,6 +40,7 @@ esac
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/kv-demo.XXXXXX")
 . "$home/e2e/lib/cluster.sh"
+. "$home/demo/lib/times.sh"
 if [ $docker = yes ]; then . "$home/e2e/lib/docker.sh"; fi
 
 trap finish EXIT
@@ -125,7 +127,7 @@ step2() {
   say "leader $hung stopped at $(stamp_of_ms "$killed_at") by SIGSTOP, then killed by SIGKILL"
   tell_followers "$hung"
   say "  $detected"
-  check_at_most "heartbeat timeout detected after SIGSTOP" "$detection" $detection_limit
+  check_time "heartbeat timeout detected after SIGSTOP" "$detection" $detection_limit
   say "  new leader after $election ms"
   hang_detection=$detection
   hang_election=$election
@@ -144,7 +146,7 @@ step2() {
   say "leader $old killed at $(stamp_of_ms "$killed_at") by SIG$signal, in term $old_term; its process is gone"
   tell_followers "$old"
   say "  $detected"
-  check_at_most "leader's end detected after SIG$signal" "$detection" $detection_limit
+  check_time "leader's end detected after SIG$signal" "$detection" $detection_limit
 }
 
 step3() {
@@ -162,7 +164,7 @@ step3() {
   check "leader that node $follower follows" "$(seen "$follower" leader)" "$new"
   if [ "$new_term" -le "$old_term" ]; then fail "term $new_term is not above $old_term"; fi
   say "  ok: term rose from $old_term to $new_term"
-  check_at_most "new leader elected after the kill" "$election" $election_limit
+  check_time "new leader elected after the kill" "$election" $election_limit
   say "node $new was elected new leader for term $new_term; no process of ours had to help"
 }
 
@@ -269,6 +271,7 @@ step4
 step5
 step6
 step6b
+fail_if_too_slow
 
 printf '\nAll steps hold. '
 printf 'Hung leader: noticed after %s ms, replaced after %s ms. SIG%s: noticed after %s ms, replaced after %s ms.\n' \

@@ -7,7 +7,7 @@
 #   demo/spring.sh [--full] [--timed] [--keep]
 #
 #   --full   20 handovers by SIGTERM with a job of 15 s, instead of 2 with a job of 3 s
-#   --timed  fail if a value takes more than a second from the start of etcdctl; needs a quiet machine
+#   --timed  fail at the end if a value took over a second from the start of etcdctl; needs a quiet machine
 #   --keep   keep the directory with logs and data
 #
 # Finds etcdctl on the PATH or where `bench/peers.sh etcd etcdctl` puts it.
@@ -29,6 +29,7 @@ usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 . "$home/e2e/lib/cluster.sh"
 . "$home/e2e/lib/programs.sh"
 . "$home/e2e/lib/etcd.sh"
+. "$home/demo/lib/times.sh"
 
 for argument; do
   case $argument in
@@ -92,7 +93,7 @@ change_greeting() {
     wait_until $timeout_seconds "the $instance instance to see '$1'" logged $instance "The greeting is now: $1"
     delay=$(($(time_of $instance "The greeting is now: $1") - put_at))
     if [ $timed = yes ]; then
-      check_at_most "'$1' reached the $instance instance" $delay 1000
+      check_time "'$1' reached the $instance instance" $delay 1000
     else
       say "  ok: '$1' reached the $instance instance: $delay ms"
     fi
@@ -206,4 +207,5 @@ for ((i = 1; i <= handovers; i++)); do hand_over $i; done
 title 7 "kill the leader"
 replace_holder KILL last
 say "  ok: the token rose from $token to $new_token, and the next job began $((began_at - signaled_at)) ms later"
+fail_if_too_slow
 say "passed in $((SECONDS - started)) s"
