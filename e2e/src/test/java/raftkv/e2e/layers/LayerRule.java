@@ -16,6 +16,7 @@ enum LayerRule {
   SIMULATION_HAS_NO_EDGES(Layers.simulationHasNoEdges()),
   ONLY_BOOT_KNOWS_RECOVERY(Layers.onlyBootKnowsRecovery()),
   NO_PACKAGE_DEPENDS_ON_THE_SERVER(Layers.noPackageDependsOnTheServer()),
+  PROTO_GETS_NO_NEW_PACKAGE(Layers.protoGetsNoNewPackage()),
   ONLY_THE_TOP_ENDS_THE_PROCESS(BannedCalls.onlyTheTopEndsTheProcess()),
   NOTHING_DEPENDS_ON_HASH_ORDER(BannedCalls.nothingDependsOnHashOrder()),
   NO_FILE_IS_MAPPED(Habits.noFileIsMapped()),

@@ -173,6 +173,31 @@ final class Layers {
         .allowEmptyShould(true);
   }
 
+  /** {@code proto} is on every client's class path, so it gets no further package. */
+  static ArchRule protoGetsNoNewPackage() {
+    return classes()
+        .that(DescribedPredicate.describe("are in the module proto", Layers::isInProto))
+        .should()
+        .resideInAnyPackage(
+            "raftkv.proto..",
+            "raftkv.address",
+            "raftkv.archive",
+            "raftkv.bucket",
+            "raftkv.export",
+            "raftkv.html",
+            "raftkv.os",
+            "raftkv.pem",
+            "raftkv.units")
+        .allowEmptyShould(true);
+  }
+
+  /** Maven passes a module on as its directory of classes or as its jar, both in its target. */
+  static boolean isInProto(JavaClass type) {
+    return type.getSource()
+        .filter(file -> file.getUri().toString().contains("/proto/target/"))
+        .isPresent();
+  }
+
   private static ArchRule adapter(String name, String... others) {
     String[] forbidden = new String[others.length + 1];
     for (int i = 0; i < others.length; i++) {

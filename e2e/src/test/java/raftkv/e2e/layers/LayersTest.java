@@ -68,6 +68,12 @@ final class LayersTest {
   }
 
   @Test
+  void rulesSeeWhichClassesAreInProto() {
+    assertThat(Layers.isInProto(CODE.get("raftkv.address.NodeAddress"))).isTrue();
+    assertThat(Layers.isInProto(CODE.get("raftkv.server.Main"))).isFalse();
+  }
+
+  @Test
   void rulesDoNotSeeTests() {
     assertThat(CODE.containPackage("raftkv.e2e")).isFalse();
   }

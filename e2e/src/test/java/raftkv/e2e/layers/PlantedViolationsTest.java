@@ -47,8 +47,10 @@ final class PlantedViolationsTest {
   }
 
   private static EvaluationResult evaluate(LayerRule rule, String sources, Path directory) {
+    Path target =
+        directory.resolve(rule == LayerRule.PROTO_GETS_NO_NEW_PACKAGE ? "proto/target" : "");
     return rule.rule()
-        .evaluate(PlantedCode.compile(directory, List.of(sources.strip().split("\n", -1))));
+        .evaluate(PlantedCode.compile(target, List.of(sources.strip().split("\n", -1))));
   }
 
   // Each line is one source file.
@@ -128,6 +130,7 @@ final class PlantedViolationsTest {
 
   private static Stream<Arguments> roots() {
     return Stream.of(
+        arguments(LayerRule.PROTO_GETS_NO_NEW_PACKAGE, "package raftkv.text; class Bad {}"),
         arguments(
             LayerRule.SERVICE_KNOWS_THE_CONTRACT_AND_THE_STATE,
             "package raftkv.api; public class A {}\n"
