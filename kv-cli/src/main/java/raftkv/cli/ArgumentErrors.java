@@ -34,6 +34,28 @@ final class ArgumentErrors {
           Map.entry("backup verify", "kv-server verify"),
           Map.entry("lease timetolive", "kv-cli lease info"));
 
+  /** etcdctl's options, alone or after their command, and what does the same here. */
+  private static final Map<String, String> OTHER_OPTIONS =
+      Map.ofEntries(
+          Map.entry("get --prefix", "kv-cli list PREFIX"),
+          Map.entry("get --from-key", "kv-cli list --from KEY"),
+          Map.entry("get --keys-only", "kv-cli list --keys PREFIX"),
+          Map.entry("get --limit", "kv-cli list --limit N PREFIX"),
+          Map.entry("get --count-only", "kv-cli count PREFIX"),
+          Map.entry("get --print-value-only", "kv-cli get KEY"),
+          Map.entry("get --rev", "--at"),
+          Map.entry("list --rev", "--at"),
+          Map.entry("list --keys-only", "--keys"),
+          Map.entry("watch --rev", "--from"),
+          Map.entry("-w", "--output"),
+          Map.entry("--write-out", "--output"),
+          Map.entry("--cacert", "--tls-ca"),
+          Map.entry("--cert", "--tls-cert"),
+          Map.entry("--key", "--tls-key"),
+          Map.entry("--password", "--password-file"),
+          Map.entry("--command-timeout", "--timeout"),
+          Map.entry("--dial-timeout", "--timeout"));
+
   private ArgumentErrors() {}
 
   static String unknownCommand(String word) {
@@ -67,9 +89,13 @@ final class ArgumentErrors {
   }
 
   private static String unexpected(String word, CommandSpec command) {
-    return word.startsWith("-")
-        ? "unknown option '" + word + "'" + Suggestion.after(word, command.optionsMap().keySet())
-        : "unexpected argument '" + word + "'";
+    if (!word.startsWith("-")) {
+      return "unexpected argument '" + word + "'";
+    }
+    String name = word.split("=", -1)[0];
+    String other = OTHER_OPTIONS.getOrDefault(command.name() + " " + name, OTHER_OPTIONS.get(name));
+    String meant = other == null ? Suggestion.meantBy(name, command.optionsMap().keySet()) : other;
+    return "unknown option '" + word + "'" + Suggestion.asking(meant);
   }
 
   /**

@@ -173,7 +173,8 @@ public final class Cli {
     CommandLine.Model.CommandSpec command = mistake.getCommandLine().getCommandSpec();
     String sentence = ArgumentErrors.describe(mistake, args);
     terminal.message("kv-cli: " + Excerpt.of(sentence));
-    if (sentence.startsWith("unknown option") && command.parent() != null) {
+    boolean isMistypedOption = sentence.startsWith("unknown option '--") && sentence.endsWith("?");
+    if (sentence.startsWith("unknown option") && !isMistypedOption && command.parent() != null) {
       terminal.message("  Put '--' before a value that starts with '-'.");
     }
     terminal.message("  Try '" + command.qualifiedName() + " --help'.");

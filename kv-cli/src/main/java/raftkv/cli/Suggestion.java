@@ -36,11 +36,6 @@ final class Suggestion {
   private Suggestion() {}
 
   /** Returns the suggestion as the end of a sentence, or an empty string. */
-  static String after(String word, Collection<String> known) {
-    return asking(meantBy(word, known));
-  }
-
-  /** The same for a suggestion that is already known. */
   static String asking(String meant) {
     return meant.isEmpty() ? "" : ", did you mean '" + meant + "'?";
   }

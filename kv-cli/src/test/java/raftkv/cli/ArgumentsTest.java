@@ -193,6 +193,28 @@ class ArgumentsTest {
         .startsWith("kv-cli: unknown option '--limt', did you mean '--limit'?\n");
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "get --prefix app/,            kv-cli list PREFIX",
+    "get app/ --prefix,            kv-cli list PREFIX",
+    "get a --from-key,             kv-cli list --from KEY",
+    "get --keys-only app/,         kv-cli list --keys PREFIX",
+    "get --count-only app/,        kv-cli count PREFIX",
+    "get k --rev=5,                --at",
+    "watch k --rev 5,              --from",
+    "list --keys-only,             --keys",
+    "status --write-out=json,      --output",
+    "--cacert ca.crt get k,        --tls-ca",
+    "get k --command-timeout=1s,   --timeout",
+    "list --limt=3,                --limit",
+  })
+  void optionOfEtcdctlOrWithATypoIsAnsweredWithOurs(String typed, String meant) {
+    Call call = fixture.call(typed.split(" "));
+
+    assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call.err()).contains(", did you mean '" + meant + "'?\n").doesNotContain("Put '--'");
+  }
+
   @Test
   void helpIsThereInBothOrders() {
     assertThat(fixture.call("help", "put").out())

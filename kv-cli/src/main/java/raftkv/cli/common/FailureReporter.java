@@ -144,7 +144,7 @@ public final class FailureReporter {
     return failure.details().getOrDefault(name, "");
   }
 
-  private static String whatNow(KvException failure, String ifUnknown) {
+  private String whatNow(KvException failure, String ifUnknown) {
     if (failure.reason().equals("SESSION_EXPIRED")) {
       String index = detail(failure, "current_index");
       return "check whether it took effect, then continue with a new --client-id"
@@ -165,10 +165,9 @@ public final class FailureReporter {
     return byReason(failure);
   }
 
-  private static String byReason(KvException failure) {
+  private String byReason(KvException failure) {
     return switch (failure.reason()) {
-      case CopyFailure.NOT_CONNECTED ->
-          "start the nodes (bin/kv-cluster), or check --endpoints or --port";
+      case CopyFailure.NOT_CONNECTED -> ifNotConnected();
       case "NOT_LEADER" ->
           "this request needs the leader itself: add it to --endpoints, or use --discover";
       case "NO_LEADER" -> "a quorum of the nodes must be running; see 'kv-cli status'";
@@ -192,6 +191,15 @@ public final class FailureReporter {
           "retry, with a longer --timeout if necessary; -v shows each attempt";
       default -> "";
     };
+  }
+
+  private String ifNotConnected() {
+    return WebServers.firstOf(root.plaintextEndpoints())
+        .map(
+            address ->
+                (address + " is a web server, such as a node's status page (--http-port): ")
+                    + "use the port in the node's --port instead, such as 9001")
+        .orElse("start the nodes (bin/kv-cluster), or check --endpoints or --port");
   }
 
   private static String ifNotReady(String condition) {

@@ -412,6 +412,11 @@ public final class RootCommand implements Callable<Integer> {
     terminal.err().flush();
   }
 
+  /** Returns the endpoints, or none if TLS is used. */
+  List<String> plaintextEndpoints() {
+    return access.usesTls() ? List.of() : chosenEndpoints();
+  }
+
   private List<String> chosenEndpoints() {
     Integer alone = port;
     List<String> given = endpoints;

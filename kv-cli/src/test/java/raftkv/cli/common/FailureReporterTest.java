@@ -2,10 +2,12 @@ package raftkv.cli.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpServer;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +123,22 @@ class FailureReporterTest {
     assertThat(put.code()).isEqualTo(3);
     assertThat(put.err()).contains("NOT_CONNECTED").contains("Hint: start the nodes");
     assertThat(get.code()).isEqualTo(3);
+  }
+
+  @Test
+  void portOfAStatusPageIsNotReportedAsAStoppedNode() throws IOException {
+    HttpServer page = HttpServer.create(new InetSocketAddress("localhost", 0), 0);
+    page.start();
+    try {
+      String port = Integer.toString(page.getAddress().getPort());
+
+      Call get = fixture.call(Map.of(), "get", "k", "--endpoints", port, "--timeout", "1s");
+
+      assertThat(get.code()).isEqualTo(ExitCode.UNAVAILABLE);
+      assertThat(get.err()).contains("Hint: localhost:" + port + " is a web server", "--port");
+    } finally {
+      page.stop(0);
+    }
   }
 
   /** The port accepts connections, but the node does not respond, like a paused process. */
