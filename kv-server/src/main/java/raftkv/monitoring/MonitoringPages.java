@@ -81,7 +81,10 @@ public final class MonitoringPages {
       case "/" -> status(request.query().equals(StatusPage.PAUSED));
       case "/metrics" -> metrics();
       case "/version" -> new Answer(200, "application/json", "{\"version\":\"" + version + "\"}\n");
-      default -> Answer.plain(404, "there are /, /metrics, /livez, /readyz and /version");
+      default ->
+          Answer.plain(
+              404,
+              "there are /, /metrics, /livez, /readyz and /version; the API is on the node's --port");
     };
   }
 

@@ -35,7 +35,8 @@ final class RequestCheck {
     String host = request.header("Host");
     String origin = request.header("Origin");
     if (!request.isRead()) {
-      return Answer.plain(405, "this port only takes GET");
+      return Answer.plain(
+          405, "the monitoring port only takes GET; the API is on the node's --port");
     }
     if (host != null && !isOurs(host.toLowerCase(Locale.ROOT))) {
       return Answer.plain(

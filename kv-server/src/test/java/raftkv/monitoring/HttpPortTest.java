@@ -75,6 +75,12 @@ class HttpPortTest {
         .noneMatch(line -> line.toLowerCase(Locale.ROOT).startsWith("access-control"));
   }
 
+  @ParameterizedTest
+  @CsvSource({"GET", "POST"})
+  void aRequestForTheApiIsSentToItsPort(String method) throws IOException {
+    assertThat(ask(method, "/v1/get", "Host: localhost")).last().asString().contains("--port");
+  }
+
   /** As load balancers and shell scripts send it. A browser always names a host. */
   @Test
   void http10NeedsNoHost() throws IOException {

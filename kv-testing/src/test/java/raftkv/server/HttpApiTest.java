@@ -35,7 +35,7 @@ import raftkv.server.RawHttp.Response;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
 
-/** JSON on the client port of a real node. */
+/** JSON on the {@code --port} of a real node. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class HttpApiTest {
   private static final String PUT = "{\"key\":\"key\",\"value\":\"1\"}";
@@ -128,6 +128,10 @@ class HttpApiTest {
           POST /raft.v1.RaftPeer/Forward    |                 | 404 | "code":5
           GET /v3/kv/range                  |                 | 405 | "code":12
           POST /health                      |                 | 405 | "code":12
+          POST /livez                       |                 | 405 | use GET
+          GET /v1/get?key=a                 |                 | 405 | use POST with the arguments in a JSON body
+          POST /v1/get?key=a                |                 | 400 | in a JSON body
+          GET /v1/kv/a                      |                 | 404 | /v1/get
           OPTIONS /                         |                 | 200 | ''
           OPTIONS *                         |                 | 200 | ''
           OPTIONS /health                   |                 | 200 | ''

@@ -20,7 +20,7 @@ import raftkv.net.inbound.InboundControl;
 import raftkv.node.contract.Requests;
 import raftkv.ports.Worker;
 
-/** Routes the HTTP requests of the client port. */
+/** Routes the HTTP requests of {@code --port} and the client port. */
 public final class Gateway implements HttpHandler {
 
   /** Larger messages are converted on the worker, because the loop also runs Raft. */
@@ -29,6 +29,8 @@ public final class Gateway implements HttpHandler {
   private static final Logger LOG = LogManager.getLogger("raftkv.http");
   private static final Set<String> PAGES =
       Set.of("/version", "/health", "/livez", "/readyz", "/metrics");
+
+  private static final String EXAMPLE = "as in: curl HOST:PORT/v1/get -d '{\"key\":\"a\"}'";
 
   private final Node node;
   private final Map<String, Endpoint<?, ?>> endpoints = new HashMap<>();
@@ -73,9 +75,11 @@ public final class Gateway implements HttpHandler {
     } else if (isPage(request.path()) || isBrowserAtRoot(request)) {
       page(request, exchange);
     } else if (endpoint == null) {
-      reject(404, "Not Found", exchange);
+      reject(
+          404, "Not Found: the API has paths like /v1/get and /v3/kv/range, " + EXAMPLE, exchange);
     } else if (!request.method().equals("POST")) {
-      JsonError.rejection(405, "Method Not Allowed").send(exchange, "Allow: POST");
+      String advice = "use POST with the arguments in a JSON body, " + EXAMPLE;
+      JsonError.rejection(405, "Method Not Allowed: " + advice).send(exchange, "Allow: POST");
     } else {
       call(endpoint, request, exchange);
     }
@@ -111,7 +115,7 @@ public final class Gateway implements HttpHandler {
 
   private void page(Request request, Exchange exchange) {
     if (!request.isRead()) {
-      JsonError.rejection(405, "Method Not Allowed").send(exchange, "Allow: GET, HEAD");
+      JsonError.rejection(405, "Method Not Allowed: use GET").send(exchange, "Allow: GET, HEAD");
       return;
     }
     switch (request.path()) {
@@ -134,6 +138,9 @@ public final class Gateway implements HttpHandler {
   private Runnable parse(
       Endpoint<?, ?> endpoint, Request request, RequestBody body, Exchange exchange) {
     try {
+      if (body.size() == 0 && endpoint.isNative() && !request.parameter("key").isEmpty()) {
+        throw new MalformedRequest("put the arguments in a JSON body, not in the URL, " + EXAMPLE);
+      }
       CallHeaders headers = CallHeaders.of(request);
       List<byte[]> requests = endpoint.parse(body.bytes());
       return () -> {
