@@ -39,14 +39,15 @@ public final class PageHandler implements HttpHandler {
   }
 
   /**
-   * The pages for the client port, which chooses the paths. Load balancers probe it under their own
-   * names, so only {@code /metrics} checks the host. Here, {@code /} is the {@link WelcomePage}.
+   * The pages for the ports of the API, whose gateway chooses the paths. Load balancers probe them
+   * under their own names, so only {@code /metrics} checks the host. Here, {@code /} is the {@link
+   * WelcomePage}.
    *
    * @param names host names of this machine, besides its addresses and {@code localhost}
    * @param statusUrl the address of the status page; empty if there is none
    * @param executor renders the pages, which may wait for the node's loop
    */
-  public static PageHandler forClientPort(
+  public static PageHandler forApiPorts(
       MonitoringPages pages, Set<String> names, String statusUrl, Executor executor) {
     RequestCheck check = new RequestCheck(names);
     return new PageHandler(

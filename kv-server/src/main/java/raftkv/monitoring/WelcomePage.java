@@ -3,7 +3,7 @@ package raftkv.monitoring;
 import org.jspecify.annotations.Nullable;
 import raftkv.html.Html;
 
-/** Tells somebody who opens the client port in a browser where the real pages are. */
+/** Tells somebody who opens a port of the API in a browser where the real pages are. */
 final class WelcomePage {
   private WelcomePage() {}
 
@@ -17,7 +17,7 @@ final class WelcomePage {
   static String render(String statusUrl, @Nullable String endpoint) {
     Html page = new Html("raft-kv", 0);
     page.open("header", "").add("h1", "", "raft-kv").end().open("main", "");
-    page.add("p", "", "This is a node's client port, for kv-cli, etcdctl, gRPC and JSON.");
+    page.add("p", "", "This port serves a node's API, for kv-cli, etcdctl, gRPC and JSON.");
 
     page.open("section", "card").add("h2", "", "Status page").open("p", "");
     if (statusUrl.isEmpty()) {

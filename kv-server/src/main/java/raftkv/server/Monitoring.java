@@ -29,7 +29,10 @@ import raftkv.server.runtime.RequestThreads;
 import raftkv.storage.DataDirectory;
 import raftkv.tls.NodeCertificate;
 
-/** A node's measurements and health, and their pages on the client port and the monitoring port. */
+/**
+ * A node's measurements and health, and their pages on the ports of the API and the monitoring
+ * port.
+ */
 final class Monitoring implements AutoCloseable {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
 
@@ -39,7 +42,7 @@ final class Monitoring implements AutoCloseable {
   final CallMetrics calls = new CallMetrics(MachineClock::nanos);
   final HealthMonitor health;
   final MonitoringPages pages;
-  final HttpHandler clientPortPages;
+  final HttpHandler apiPortPages;
   final Disk disk;
   private final PeriodicWorker healthWorker = new PeriodicWorker();
   private final @Nullable HttpPort port;
@@ -67,8 +70,8 @@ final class Monitoring implements AutoCloseable {
         new LocalNode(config.self(), version, MachineClock::nanos, MachineClock::wallMillis);
     this.pages = new MonitoringPages(node, metrics);
     Executor renderers = RequestThreads.of("kv-" + config.self() + "-http", THREADS);
-    this.clientPortPages =
-        PageHandler.forClientPort(pages, names(config, config.listen()), url(config), renderers);
+    this.apiPortPages =
+        PageHandler.forApiPorts(pages, names(config, config.listen()), url(config), renderers);
     ServerConfig.Http http = config.http();
     this.port = http == null ? null : openPort(config, http, own, renderers, pages);
     this.disk = new MeasuredDisk(disk, forces, checkpointForces, Monitoring::isWal);

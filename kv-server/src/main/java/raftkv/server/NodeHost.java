@@ -220,7 +220,7 @@ final class NodeHost implements Platform.Host {
             netty.inbound(),
             worker(Job.READ),
             monitoring.calls,
-            monitoring.clientPortPages,
+            monitoring.apiPortPages,
             config.etcdVersion()));
   }
 

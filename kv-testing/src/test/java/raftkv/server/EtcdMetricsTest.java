@@ -22,8 +22,8 @@ import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
 
 /**
- * The series that etcd's alerts and dashboard query, scraped as etcd's are: from the client port of
- * nodes without {@code --http-port}.
+ * The series that etcd's alerts and dashboard query, scraped as etcd's are: from the {@code --port}
+ * of nodes without {@code --http-port}.
  */
 class EtcdMetricsTest {
   private static final String PUT = "{\"key\":\"YQ==\",\"value\":\"Yg==\"}";

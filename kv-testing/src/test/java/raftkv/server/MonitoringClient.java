@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import raftkv.net.TestPorts;
 
-/** Reads the pages of one node's monitoring port or client port. */
+/** Reads the pages of one node's monitoring port or {@code --port}. */
 final class MonitoringClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

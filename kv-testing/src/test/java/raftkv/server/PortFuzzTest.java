@@ -19,7 +19,7 @@ import raftkv.fuzz.Fuzzer;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
 
-/** Damaged input of all protocols on the client port of a real node. */
+/** Damaged input of all protocols on the {@code --port} of a real node. */
 class PortFuzzTest {
 
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";

@@ -24,8 +24,9 @@ import raftkv.e2e.cluster.HttpSocket;
 import raftkv.e2e.cluster.HttpSocket.Response;
 
 /**
- * The limits of HTTP on a follower's client port, with capped memory. {@code HttpServerTest} checks
- * the time limits to the second, in virtual time, including the five minutes of an idle connection.
+ * The limits of HTTP on a follower's {@code --port}, with capped memory. {@code HttpServerTest}
+ * checks the time limits to the second, in virtual time, including the five minutes of an idle
+ * connection.
  */
 @Tag("long")
 @Tag("limits")

@@ -204,7 +204,7 @@ final class Network {
             ? ("Port %d also serves clients, under the same rules as port %d. "
                     + "Ask it for the status of a node that has closed its client port.")
                 .formatted(peerAddress(self).port(), port)
-            : "Peers connect to the client port, so firewalls must allow that between members.");
+            : "Peers connect to the same port as clients, so firewalls must allow that between members.");
   }
 
   private void checkListeners() {

@@ -104,7 +104,7 @@ record Security(EtcdConfig etcd, Network network, boolean hasAuthentication, Pla
       plan.risk(
           name,
           "The monitoring port serves metrics without a client certificate, even with TLS. Restrict"
-              + " it with a firewall, or scrape the client port.");
+              + " it with a firewall, or scrape the port that serves clients.");
     }
   }
 

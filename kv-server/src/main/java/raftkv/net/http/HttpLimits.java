@@ -20,7 +20,7 @@ public record HttpLimits(
     long bufferedBytes,
     boolean keepAlive) {
 
-  /** The limits of the client port. */
+  /** The limits of {@code --port} and the client port. */
   public static final HttpLimits CLIENTS =
       new HttpLimits(
           Duration.ofSeconds(10), Duration.ofMinutes(5), 8 << 10, 3 << 20, 32 << 20, true);

@@ -1,6 +1,7 @@
 /**
- * The HTTP/1.1 server of the client port and the monitoring port (ADR 66). Netty parses requests;
- * this package bounds them and writes responses at the client's pace. It knows no paths.
+ * The HTTP/1.1 server of {@code --port}, the client port and the monitoring port (ADR 66). Netty
+ * parses requests; this package bounds them and writes responses at the client's pace. It knows no
+ * paths.
  *
  * <pre>
  *   RequestDecoder -&gt; HttpConnection -&gt; HttpHandler

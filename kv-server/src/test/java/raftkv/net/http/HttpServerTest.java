@@ -23,7 +23,7 @@ import raftkv.net.inbound.Http1Reservation;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.InboundLimits;
 
-/** The framing rules and limits of the client port, on in-memory connections in virtual time. */
+/** The framing rules and limits of the API, on in-memory connections in virtual time. */
 class HttpServerTest {
 
   private static final HttpLimits LIMITS = HttpLimits.CLIENTS;
