@@ -121,7 +121,7 @@ class SnapshotIT {
 
     assertThat(client.get("k5").found()).isTrue();
     for (NodeProcess node : cluster.nodes()) {
-      node.awaitLog("snapshot restored: last=");
+      node.awaitLog("snapshot restored: index=");
     }
     long after = client.put("after", "restart").modIndex();
     assertThat(cluster.hashAt(leader, after))

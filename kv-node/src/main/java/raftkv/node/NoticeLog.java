@@ -151,19 +151,9 @@ final class NoticeLog {
     boolean isOutage = context.clusterId() != null && context.now() - lastLedNanos >= OUTAGE_NANOS;
     LOG.log(
         isOutage && !forms ? Level.WARN : Level.INFO,
-        "waiting for members {} ({}): {} node={} term={}",
-        TextFormat.list(named),
-        linkStates(named),
-        forms ? "a new cluster forms when all its members are up" : "no leader can be elected",
+        "{} node={} term={}",
+        NoticeText.waiting(named, transport::linkState, forms),
         context.self(),
         context.raft.term());
-  }
-
-  private String linkStates(List<NodeId> nodes) {
-    StringBuilder text = new StringBuilder();
-    for (NodeId node : nodes) {
-      text.append(text.isEmpty() ? "" : ", ").append(transport.linkState(node));
-    }
-    return text.toString();
   }
 }

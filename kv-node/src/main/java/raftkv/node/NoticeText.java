@@ -1,7 +1,11 @@
 package raftkv.node;
 
+import java.util.List;
+import java.util.StringJoiner;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.TextFormat;
+import raftkv.ports.Transport;
 import raftkv.raft.NodeId;
 import raftkv.raft.Notice;
 
@@ -49,12 +53,11 @@ final class NoticeText {
 
   private static @Nullable String ofMembership(Notice notice) {
     if (notice instanceof Notice.DoesNotCount does) {
-      return "does not count: incarnation "
-          + does.own()
-          + " is not registered in the log; this node replicates, but does not vote or count toward"
-          + " a quorum until the leader admits it";
+      return "this node cannot vote yet: its data directory is new to the cluster, so it"
+          + " replicates, but does not count toward a quorum until the leader admits it"
+          + (" incarnation=" + does.own());
     } else if (notice instanceof Notice.Counts counts) {
-      return "counts: this node is a voter, with incarnation " + counts.own();
+      return "this node is a voting member incarnation=" + counts.own();
     } else if (notice instanceof Notice.Superseded superseded) {
       return "an older volume is in place: the data directory is outdated, and its incarnation "
           + superseded.old()
@@ -83,6 +86,30 @@ final class NoticeText {
       return "leadership transfer failed: " + failed.target() + " did not take over in time";
     }
     return null;
+  }
+
+  /**
+   * What a node without a leader waits for: those members that it cannot reach, or else their
+   * votes.
+   *
+   * @param forms whether the cluster is new
+   */
+  static String waiting(List<NodeId> members, Function<NodeId, String> links, boolean forms) {
+    StringJoiner absent = new StringJoiner(", ");
+    for (NodeId member : members) {
+      String link = links.apply(member);
+      if (!link.equals(Transport.CONNECTED)) {
+        absent.add("member " + member + " (connection: " + link + ")");
+      }
+    }
+    if (absent.length() == 0) {
+      return "waiting for an election: connected to "
+          + TextFormat.list(members)
+          + ", but no leader is elected yet";
+    }
+    String why =
+        forms ? "a new cluster forms when all its members are up" : "no leader can be elected";
+    return "waiting for " + absent + ": " + why;
   }
 
   private static String entriesLost(Notice.EntriesLost lost) {

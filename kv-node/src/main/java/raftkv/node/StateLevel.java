@@ -134,7 +134,7 @@ final class StateLevel {
       raises.removeIf(raise -> raise.level() <= reached);
       isFinished = false;
       LOG.info(
-          "the state has level {}: versions that do not support this format level are refused {}",
+          "the data has format level {}: nodes of a version that does not support it are refused {}",
           reached,
           place());
     }

@@ -149,10 +149,14 @@ abstract class MemberCluster extends KvCluster {
 
   /** Returns the warnings and errors that the nodes log while the action runs. */
   static List<String> warningsDuring(Runnable action) {
+    return linesDuring(Level.WARN, action);
+  }
+
+  static List<String> linesDuring(Level level, Runnable action) {
     StringWriter log = new StringWriter();
     Appender appender = WriterAppender.newBuilder().setName("warnings").setTarget(log).build();
-    LoggerConfig logger = new LoggerConfig("raftkv.node", Level.WARN, false);
-    logger.addAppender(appender, Level.WARN, null);
+    LoggerConfig logger = new LoggerConfig("raftkv.node", level, false);
+    logger.addAppender(appender, level, null);
     appender.start();
     LoggerContext context = LoggerContext.getContext(false);
     context.getConfiguration().addLogger(logger.getName(), logger);

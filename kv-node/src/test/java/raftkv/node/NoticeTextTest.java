@@ -46,8 +46,10 @@ class NoticeTextTest {
     assertThat(words(new Notice.QuorumLost(3, 300 * MILLI))).contains("no majority", "300 ms");
     assertThat(words(new Notice.VoteGranted(3, TWO))).isEqualTo("voted for 2 in term 3");
     assertThat(words(new Notice.LogTruncated(5, 9))).contains("from index 5 to 9");
-    assertThat(words(new Notice.DoesNotCount(new Incarnation(1, 2)))).startsWith("does not count");
-    assertThat(words(new Notice.Counts(new Incarnation(1, 2)))).startsWith("counts");
+    assertThat(words(new Notice.DoesNotCount(new Incarnation(1, 2))))
+        .startsWith("this node cannot vote yet: ");
+    assertThat(words(new Notice.Counts(new Incarnation(1, 2))))
+        .startsWith("this node is a voting member");
     assertThat(words(new Notice.Superseded(new Incarnation(1, 2), new Incarnation(1, 3))))
         .startsWith("an older volume is in place");
     assertThat(words(new Notice.Admitting(TWO, new Incarnation(1, 2))))

@@ -297,7 +297,8 @@ final class PeerLink {
     failures = 0;
     pingsSent = 0;
     pingsUnanswered = 0;
-    LOG.info("connected to node {} version={} link={}", peer, theirs.getVersion(), linkNumber);
+    LOG.info(
+        "connected to node {} version={} connection={}", peer, theirs.getVersion(), linkNumber);
     setTimer(this::ping, limits.pingNanos());
     receiver.linkEstablished(peer);
   }
@@ -345,7 +346,7 @@ final class PeerLink {
     boolean slow = failures > QUICK_ATTEMPTS || reason.startsWith("refused:");
     setTimer(this::dial, slow ? limits.slowRedialNanos() : limits.redialNanos());
     if (wasConnected) {
-      LOG.info("connection to node {} lost: {} link={}", peer, reason, linkNumber);
+      LOG.info("connection to node {} lost: {} connection={}", peer, reason, linkNumber);
       receiver.linkLost(peer);
     } else if (failures >= ATTEMPTS_BEFORE_WARNING && inbound.runningAs(peer) != null) {
       warnings.warn(

@@ -61,8 +61,8 @@ final class StartupLog {
   static String snapshot(
       ServerConfig config, SnapshotFile snapshot, String summary, DurableState durable) {
     String log = StartChoice.of(durable.snapshot(), durable.entries()).match(new LogWords(durable));
-    return "snapshot restored: last="
-        + snapshot.meta().lastIncluded()
+    return "snapshot restored: index="
+        + snapshot.meta().lastIncluded().index()
         + " bytes="
         + snapshot.sizeBytes()
         + " hash="
@@ -101,7 +101,7 @@ final class StartupLog {
 
   /** The size of the write-ahead log. */
   static String log(ServerConfig config, RecoveredLog.Facts facts) {
-    return "log opened: segments="
+    return "write-ahead log opened: segments="
         + facts.segments()
         + " entries="
         + facts.entries()

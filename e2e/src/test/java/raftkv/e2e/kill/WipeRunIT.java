@@ -71,7 +71,8 @@ class WipeRunIT {
     await(victim + " is a member")
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(20))
-        .until(() -> says(victim, "counts: ") && isMember(cluster.status(victim)));
+        .until(
+            () -> says(victim, "this node is a voting member") && isMember(cluster.status(victim)));
     return (System.nanoTime() - start) / 1_000_000;
   }
 

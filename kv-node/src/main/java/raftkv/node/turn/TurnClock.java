@@ -10,7 +10,14 @@ public final class TurnClock {
   private static final long SLOW_NANOS = 50_000_000L;
   private static final long QUIET_NANOS = 1_000_000_000L;
 
+  /** A new process loads and compiles its code, which makes many turns slow for about this long. */
+  private static final long WARM_UP_NANOS = 60_000_000_000L;
+
+  /** Warming up does not explain a longer turn. */
+  private static final long STALL_NANOS = 1_000_000_000L;
+
   private final NodeContext context;
+  private long firstTurnNanos;
   private long begunNanos;
   private long turns;
   private long totalNanos;
@@ -24,6 +31,7 @@ public final class TurnClock {
 
   public void begin(long nowNanos) {
     begunNanos = nowNanos;
+    firstTurnNanos = turns == 0 ? nowNanos : firstTurnNanos;
     context.tick(nowNanos);
   }
 
@@ -34,7 +42,9 @@ public final class TurnClock {
     longestNanos = Math.max(longestNanos, took);
     if (took > SLOW_NANOS) {
       slowTurns++;
-      warn(nowNanos, took);
+      if (took > STALL_NANOS || begunNanos - firstTurnNanos >= WARM_UP_NANOS) {
+        warn(nowNanos, took);
+      }
     }
   }
 
@@ -43,7 +53,8 @@ public final class TurnClock {
     if (nowNanos >= quietUntilNanos) {
       quietUntilNanos = nowNanos + QUIET_NANOS;
       LOG.warn(
-          "a turn took {} slow_turns={} node={} term={}",
+          "the event loop was busy for {}, which delays requests and heartbeats"
+              + " slow_turns={} node={} term={}",
           TextFormat.millis(took),
           slowTurns,
           context.self(),
