@@ -29,7 +29,7 @@
     <revision>1.5.0</revision>
 
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- The same tree gives the same jars, byte for byte. -->
+    <!-- The same commit gives the same jars, byte for byte. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
 
@@ -375,6 +375,35 @@
           <artifactId>jdeb</artifactId>
           <version>1.15</version>
         </plugin>
+        <!-- Sets build.commit for the manifest below, unless git or .git is missing. An unpacked source
+             archive may lie inside another repository, so git must not search for one. -->
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-antrun-plugin</artifactId>
+          <!-- 3.2.0 prints a warning for each property of the project when it exports its own. -->
+          <version>3.1.0</version>
+          <executions>
+            <execution>
+              <id>commit</id>
+              <phase>prepare-package</phase>
+              <goals>
+                <goal>run</goal>
+              </goals>
+              <configuration>
+                <exportAntProperties>true</exportAntProperties>
+                <target>
+                  <exec executable="git" dir="${project.basedir}/.." failifexecutionfails="false"
+                        resultproperty="git.result" outputproperty="git.output" errorproperty="git.error">
+                    <arg line="--git-dir=.git describe --always --dirty --abbrev=8 --exclude=*"/>
+                  </exec>
+                  <condition property="build.commit" value="${git.output}">
+                    <equals arg1="${git.result}" arg2="0"/>
+                  </condition>
+                </target>
+              </configuration>
+            </execution>
+          </executions>
+        </plugin>
         <!-- One runnable jar beside the module's own: target/<module>.jar. The module's own jar stays
              what other modules see, so that nobody gets gRPC twice. -->
         <plugin>
@@ -416,6 +445,8 @@
                       <Multi-Release>true</Multi-Release>
                       <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
                       <Implementation-Version>${project.version}</Implementation-Version>
+                      <!-- Left out if the commit is unknown. -->
+                      <Build-Commit>${build.commit}</Build-Commit>
                     </manifestEntries>
                   </transformer>
                 </transformers>

@@ -27,6 +27,11 @@ class VersionIT {
     Program program = Program.run(home, Map.of(), Waiting.PATIENCE, command);
 
     assertThat(program.out().split("\\s", -1)).startsWith(name, Installation.version());
+    if (Files.exists(home.resolve(".git"))) {
+      assertThat(program.out()).containsPattern(" \\(commit [0-9a-f]{8,}(-dirty)?[,)]");
+    } else {
+      assertThat(program.out()).doesNotContain("commit");
+    }
   }
 
   /** The poms are those that {@code mvn install} publishes for users of kv-client. */

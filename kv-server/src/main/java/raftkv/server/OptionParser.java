@@ -14,6 +14,7 @@ import raftkv.command.CommandTree;
 import raftkv.command.CommandTree.Group;
 import raftkv.command.Surroundings;
 import raftkv.command.UsageException;
+import raftkv.os.BuildCommit;
 
 /** Parses the command line and the environment, which are both parameters. */
 public final class OptionParser {
@@ -67,7 +68,8 @@ public final class OptionParser {
       parsed = parse(line, words, sources);
     }
     if (options.version) {
-      return new Show("kv-server " + version);
+      String commit = BuildCommit.of(Options.class).map(id -> " (commit " + id + ")").orElse("");
+      return new Show("kv-server " + version + commit);
     }
     ServerConfig config = OptionValues.config(options);
     List<String> warnings = sources.emptyValues(parsed, config.dataDirectory());

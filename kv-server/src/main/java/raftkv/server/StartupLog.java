@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import java.util.stream.Collectors;
+import raftkv.os.BuildCommit;
 import raftkv.ports.SnapshotFile;
 import raftkv.raft.DurableState;
 import raftkv.raft.SnapshotMeta;
@@ -19,6 +20,7 @@ final class StartupLog {
             .collect(Collectors.joining(","));
     return "starting kv-server version="
         + dependencies.version()
+        + BuildCommit.of(StartupLog.class).map(" commit="::concat).orElse("")
         + " node="
         + config.self()
         + " listen="

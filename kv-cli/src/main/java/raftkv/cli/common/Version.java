@@ -1,6 +1,7 @@
 package raftkv.cli.common;
 
 import picocli.CommandLine;
+import raftkv.os.BuildCommit;
 
 /** The output of --version. */
 final class Version implements CommandLine.IVersionProvider {
@@ -10,7 +11,9 @@ final class Version implements CommandLine.IVersionProvider {
     return new String[] {
       "kv-cli "
           + (version == null ? "unpackaged" : version)
-          + " (Java "
+          + " ("
+          + BuildCommit.of(Version.class).map(commit -> "commit " + commit + ", ").orElse("")
+          + "Java "
           + System.getProperty("java.runtime.version")
           + ")"
     };
