@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import org.apache.logging.log4j.LogManager;
-import raftkv.admin.DataSize;
+import raftkv.admin.inspect.DataSize;
 import raftkv.command.UsageException;
 import raftkv.storage.DataDirectory;
 import raftkv.storage.io.IoCause;

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
-import raftkv.admin.MemorySalvage;
+import raftkv.admin.restore.MemorySalvage;
 import raftkv.raft.Bytes;
 import raftkv.state.model.Compare;
 import raftkv.state.model.KeyRange;

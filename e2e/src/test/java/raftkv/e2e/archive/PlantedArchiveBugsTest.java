@@ -41,7 +41,7 @@ class PlantedArchiveBugsTest {
         "return mark;",
         "state: got index"),
     GUESSES_THE_CLUSTER(
-        "kv-server/src/main/java/raftkv/admin/ArchiveReader.java",
+        "kv-server/src/main/java/raftkv/admin/restore/ArchiveReader.java",
         "List<String> ids = archive.clusterIds();",
         "List<String> ids = archive.clusterIds(); if (cluster == null && ids.size() > 1) {"
             + " archive = Archive.survey(directory, ids.get(0), suspects); return; }",
@@ -57,7 +57,7 @@ class PlantedArchiveBugsTest {
         "Verdict.SAME",
         "status: the archive continues"),
     A_SECOND_RESTORE_REPEATS_INDEXES(
-        "kv-server/src/main/java/raftkv/admin/UsedIndexes.java",
+        "kv-server/src/main/java/raftkv/admin/restore/UsedIndexes.java",
         "names.removeIf(name -> !name.matches(RECORD));",
         "names.clear();",
         "copy: indexes repeat"),
@@ -73,7 +73,7 @@ class PlantedArchiveBugsTest {
         "isComplete",
         "copy: lost"),
     A_REPEATED_RESTORE_TRUSTS_ITS_RECEIPT(
-        "kv-server/src/main/java/raftkv/admin/RestoreTool.java",
+        "kv-server/src/main/java/raftkv/admin/restore/RestoreTool.java",
         "repeated != null && hasReplacedSource(options, directory)",
         "repeated != null",
         "invariant:"),

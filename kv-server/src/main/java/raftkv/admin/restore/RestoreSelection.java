@@ -1,0 +1,107 @@
+package raftkv.admin.restore;
+
+import java.util.function.Consumer;
+import raftkv.ports.FormatLevel;
+import raftkv.ports.StateHash;
+import raftkv.ports.StateReader;
+import raftkv.service.lock.LockCommands;
+import raftkv.state.model.KvEntry;
+import raftkv.state.store.HashSum;
+
+/**
+ * Sees each entry of the source once: decides whether it is restored, and reports those that are
+ * not.
+ */
+final class RestoreSelection {
+  private static final int LISTED_LEASED_KEYS = 20;
+
+  /** What a checkpoint adds to a key and its value or handle, rounded up. */
+  private static final int ITEM_BYTES = 40;
+
+  private final RestoreSource source;
+  private final boolean keepsLeases;
+  private final Consumer<String> notes;
+  private final HashSum hash = new HashSum();
+  private final StringBuilder leasedKeys = new StringBuilder();
+  private long leased;
+  private long lost;
+  private long valueBytes;
+  private long diskBytes;
+
+  RestoreSelection(RestoreSource source, boolean keepsLeases, Consumer<String> notes) {
+    this.keepsLeases = keepsLeases;
+    this.source = source;
+    this.notes = notes;
+  }
+
+  boolean keepsLeases() {
+    return keepsLeases;
+  }
+
+  /**
+   * Whether the entry is restored into a state of that level. A lock never is: it may have been
+   * released since, and would return with an old fencing token.
+   */
+  boolean select(KvEntry entry, int level) {
+    if (entry.lease() != KvEntry.NO_LEASE && (!keepsLeases || LockCommands.isLockKey(entry))) {
+      if (++leased <= LISTED_LEASED_KEYS) {
+        leasedKeys.append("\n  ").append(EntryDescription.printable(entry.keyText()));
+      }
+      return false;
+    }
+    if (source.isLost(entry)) {
+      lost++;
+      hash.add(entry);
+      notes.accept("lost key: " + EntryDescription.printable(entry.keyText()));
+      return false;
+    }
+    keep(entry, level);
+    return true;
+  }
+
+  /** Counts the space for an entry that is restored into a state of that level. */
+  void keep(KvEntry entry, int level) {
+    diskBytes += ITEM_BYTES + entry.sizeBytes();
+    if (entry.handle() != null && FormatLevel.of(level).storesValuesOnDisk()) {
+      valueBytes += entry.valueLength();
+      diskBytes += StateReader.HANDLE_BYTES;
+    }
+  }
+
+  void printSummary() {
+    if (leased > 0) {
+      long unlisted = leased - LISTED_LEASED_KEYS;
+      notes.accept(
+          (keepsLeases
+                  ? "keys of locks and elections are not restored; dropping "
+                  : "warning: keys with a lease or TTL are not restored; dropping ")
+              + (leased + ":" + leasedKeys)
+              + (unlisted > 0 ? "\n  and " + unlisted + " more" : ""));
+      if (!keepsLeases) {
+        notes.accept("to keep all of them but the locks, add " + RestoreRequest.KEEP_LEASES);
+      }
+    }
+    if (lost > 0) {
+      notes.accept("warning: keys lost to damaged values: " + lost);
+    }
+  }
+
+  /**
+   * Mixes the lost keys into the source's hash: members that lost different ones must not form one
+   * cluster.
+   */
+  StateHash fingerprint(StateHash ofSource) {
+    StateHash ofLost = hash.value();
+    return new StateHash(ofSource.high() ^ ofLost.high(), ofSource.low() ^ ofLost.low());
+  }
+
+  /** The size of the values that go to value files. */
+  long valueBytes() {
+    return valueBytes;
+  }
+
+  /** The size of the value files and the checkpoint. */
+  long diskBytes() {
+    return diskBytes;
+  }
+}

@@ -1,0 +1,210 @@
+package raftkv.admin.restore;
+
+import static raftkv.admin.restore.RestoreRequest.DEFAULT_GAP;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
+import raftkv.os.OperatingSystem;
+
+/**
+ * Keeps the indexes of a restored cluster, and so its fencing tokens, above those of all clusters
+ * that are known beside its source (safety rule 5.10).
+ *
+ * <p>A cluster may have issued up to {@link RestoreRequest#DEFAULT_GAP} indexes after the last one
+ * that is known. That is the end of its archive, or the start of the range that its restore has
+ * recorded. The records are in {@code restores}, in a bucket or a directory that {@code kv-cli
+ * backup} manages. Their names say all that is needed: {@code FIRST-LAST-CLUSTER-TAG}, where the
+ * tag is the same for all members of one restore, and for no other.
+ */
+final class UsedIndexes {
+  private static final String RECORD = "[0-8]\\d{18}-[0-8]\\d{18}-[0-9a-f]{32}-[0-9a-f]{16}";
+
+  /** An empty object among the records. */
+  private static final String WRITE_CHECK = "write-check";
+
+  private final RestoreRequest request;
+  private final RestoreSource source;
+  private final Downloads.@Nullable Copy copy;
+
+  /** The local directory that has the records; null for a bucket, or if there is none. */
+  private final @Nullable Path root;
+
+  /** Covers what determines the cluster's id, except for the gap, which depends on the records. */
+  private final String tag;
+
+  UsedIndexes(RestoreRequest request, RestoreSource source, Downloads.@Nullable Copy copy) {
+    this.request = request;
+    this.source = source;
+    this.copy = copy;
+    this.root = copy == null ? rootOf(request.source().toAbsolutePath().normalize()) : null;
+    this.tag =
+        RestoredIdentities.digestOf(
+            List.of(
+                    request.word(),
+                    request.members(),
+                    source.last().index(),
+                    source.endIndex(),
+                    request.flags().withoutUsers(),
+                    request.flags().keepLeases())
+                .toString());
+  }
+
+  /** Fails before any download if the bucket would refuse the record afterwards. */
+  static void requireWritable(Downloads.Copy copy) {
+    try {
+      copy.store.put(recordsOf(copy).child(WRITE_CHECK), new byte[0]);
+    } catch (IOException refused) {
+      throw needsGap(refused, DEFAULT_GAP);
+    }
+  }
+
+  private static StorageFailure needsGap(IOException refused, long leastGap) {
+    return new StorageFailure(
+        ExitCode.UNAVAILABLE,
+        (notRecorded(refused) + ". Allow that, or give an --index-gap that is larger than in any")
+            + (" earlier restore, and at least " + leastGap));
+  }
+
+  private static String notRecorded(IOException refused) {
+    return "the restore cannot be recorded: " + Downloads.describe(refused);
+  }
+
+  private @Nullable Path rootOf(Path path) {
+    String name = String.valueOf(path.getFileName());
+    if (source instanceof ArchiveSource) {
+      return FileName.isClusterId(name) ? path.getParent() : path;
+    }
+    return FileName.isDatedBackup(name) ? path.getParent() : null;
+  }
+
+  /**
+   * Returns the request with a sufficient gap. The members of one restore ignore each other's
+   * records, so those that find the same earlier ones agree on it.
+   */
+  RestoreRequest withSafeGap(Consumer<String> notes) throws IOException {
+    long used = Math.max(source.usedIndex(), highestOfOthers() + DEFAULT_GAP - 1);
+    for (String record : records()) {
+      if (request.members().size() == 1 || !record.endsWith(tag)) {
+        used = Math.max(used, lastOf(record));
+      }
+    }
+    long end = source.endIndex();
+    if (used < end + request.indexGap()) {
+      return request;
+    }
+    long gap = ((used - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
+    notes.accept("later indexes were used already: continuing after a gap of " + gap);
+    return request.withGap(gap);
+  }
+
+  /** Whether another restore or cluster has since gone beyond the range that begins here. */
+  boolean isOvertaken(long firstIndex) throws IOException {
+    long lastIndex = firstIndex + DEFAULT_GAP - 1;
+    return highestOfOthers() > lastIndex
+        || records().stream().anyMatch(record -> lastOf(record) > lastIndex);
+  }
+
+  /** The highest index in the archives of other clusters, in neighboring directories. */
+  private long highestOfOthers() throws IOException {
+    String own = String.valueOf(source.machine().clusterId());
+    if (copy != null) {
+      return copy.highestIndexExcept(own);
+    }
+    long highest = 0;
+    if (root != null && source instanceof ArchiveSource) {
+      List<Path> archives = new ArrayList<>(List.of(root));
+      for (String name : namesIn(root)) {
+        if (FileName.isClusterId(name) && Files.isDirectory(root.resolve(name))) {
+          archives.add(root.resolve(name));
+        }
+      }
+      archives.remove(request.source().toAbsolutePath().normalize());
+      for (Path archive : archives) {
+        for (String name : namesIn(archive)) {
+          FileName file = FileName.parse(name);
+          highest = file == null ? highest : Math.max(highest, file.lastIndex());
+        }
+      }
+    }
+    return highest;
+  }
+
+  /**
+   * Records the range that begins at the new cluster's first index. The source's machine must have
+   * that cluster's state by now.
+   *
+   * @param isGapGiven whether the operator answers for the gap, if a bucket refuses the record
+   */
+  void record(long firstIndex, String description, boolean isGapGiven, Consumer<String> notes)
+      throws IOException {
+    long lastIndex = firstIndex + DEFAULT_GAP - 1;
+    String cluster = String.valueOf(source.machine().clusterId());
+    String name = FileName.restoreRecord(firstIndex, lastIndex, cluster, tag);
+    try {
+      write(name, (description + "\n").getBytes(StandardCharsets.UTF_8));
+    } catch (IOException refused) {
+      if (copy != null && !isGapGiven) {
+        throw needsGap(refused, firstIndex - source.endIndex());
+      }
+      notes.accept(
+          "warning: " + notRecorded(refused) + "; give a later restore a larger --index-gap");
+      return;
+    }
+    // Of two restores that run at once, at least one sees the other's record now.
+    for (String other : records()) {
+      if (!other.endsWith(tag) && lastOf(other) >= firstIndex) {
+        throw new StorageFailure(
+            ExitCode.UNAVAILABLE, "another restore has just taken these indexes: try again");
+      }
+    }
+  }
+
+  private void write(String name, byte[] text) throws IOException {
+    if (copy != null) {
+      copy.store.put(recordsOf(copy).child(name), text);
+    } else if (root != null) {
+      Path directory = Files.createDirectories(root.resolve(FileName.RESTORES));
+      Files.write(directory.resolve(name), text);
+      OperatingSystem.handOver(directory, root);
+      OperatingSystem.syncDirectory(directory);
+      OperatingSystem.syncDirectory(root);
+    }
+  }
+
+  private List<String> records() throws IOException {
+    List<String> names = new ArrayList<>();
+    if (copy != null) {
+      copy.store.list(recordsOf(copy), "", "", item -> names.add(item.name()));
+    } else if (root != null && Files.isDirectory(root.resolve(FileName.RESTORES))) {
+      names.addAll(namesIn(root.resolve(FileName.RESTORES)));
+    }
+    names.removeIf(name -> !name.matches(RECORD));
+    return names;
+  }
+
+  private static BucketUrl recordsOf(Downloads.Copy copy) {
+    return copy.root.child(FileName.RESTORES);
+  }
+
+  private static List<String> namesIn(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files.map(file -> String.valueOf(file.getFileName())).toList();
+    }
+  }
+
+  private static long lastOf(String record) {
+    int start = record.indexOf('-') + 1;
+    return Long.parseLong(record, start, record.indexOf('-', start), 10);
+  }
+}

@@ -1,0 +1,257 @@
+package raftkv.admin.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.admin.restore.MemoryBucket.URL;
+import static raftkv.errors.ExitCode.CLEAN;
+import static raftkv.errors.ExitCode.UNAVAILABLE;
+import static raftkv.errors.ExitCode.USAGE;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
+import raftkv.command.Surroundings;
+import raftkv.raft.ClusterId;
+
+/** What the tools read from a bucket with five chains, and what they refuse before reading. */
+@Tag("long")
+final class BucketRestoreTest extends ArchiveFixture {
+  private final MemoryBucket bucket = new MemoryBucket();
+  private final List<Long> bases = new ArrayList<>();
+
+  /** For each chain, the time of its second write of three. */
+  private final List<Instant> times = new ArrayList<>();
+
+  @BeforeEach
+  void copyFiveChains() throws IOException {
+    directory = temporary.resolve("node");
+    for (int chain = 0; chain < 5; chain++) {
+      old.archiveBase(archive);
+      bases.add(old.index());
+      times.add(old.now.plusSeconds(2));
+      for (int i = 0; i < 3; i++) {
+        old.put("key" + chain + i, "x");
+        old.archiveLog(archive);
+      }
+    }
+    upload();
+  }
+
+  private void upload() throws IOException {
+    bucket.copy(archive, old.machine.clusterId());
+  }
+
+  private boolean isBefore(String object, int chain) {
+    FileName name = FileName.parse(object);
+    return name != null && name.firstIndex() + (name.isBase() ? 1 : 0) <= bases.get(chain);
+  }
+
+  private ToolRun run(Object... words) {
+    long now = old.now.plus(Duration.ofHours(3)).toEpochMilli();
+    ToolRun run = ToolRun.in(new Surroundings(() -> bucket, file -> null), now, words);
+    assertThat(run.out() + run.err()).as("no download is named").doesNotContain(".kv-server-");
+    return run;
+  }
+
+  private ToolRun restoreInto(Path node, Object... options) {
+    Stream<Object> words = Stream.of("restore", URL, "--id=1", "--data-dir", node);
+    return run(Stream.concat(words, Stream.of(options)).toArray());
+  }
+
+  private ToolRun verify(Object... options) {
+    Stream<Object> words = Stream.of("verify", URL, "--scratch-dir", temporary);
+    return run(Stream.concat(words, Stream.of(options)).toArray());
+  }
+
+  @Test
+  void aRestoreAndTheDrillReadOnlyTheNewestChain() {
+    assertThat(restoreInto(directory).expect(CLEAN).err())
+        .contains("is from between " + old.now.minusSeconds(1) + " and " + old.now + ", 3 h ago");
+    assertThat(verify("--replay", "--max-age=4h").expect(CLEAN).out())
+        .contains("lastTime=" + old.now);
+
+    assertThat(bucket.downloads).isNotEmpty().noneMatch(name -> isBefore(name, 4));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"base", "segment", "gap", "all bases", "backup", "empty", "gzip"})
+  void aFaultNamesTheObject(String fault) throws IOException {
+    BucketUrl cluster = URL.child(old.machine.clusterId());
+    BucketUrl named = cluster.child(FileName.ofSegment(old.index() - 1, old.index() - 1));
+    switch (fault) {
+      case "base" -> named = damage(cluster.child(FileName.ofBase(bases.get(4))));
+      case "segment" -> damage(named);
+      case "gap" -> bucket.delete(named);
+      case "all bases" -> {
+        bases.forEach(index -> damage(cluster.child(FileName.ofBase(index))));
+        named = cluster.child(FileName.ofBase(bases.get(0)));
+      }
+      default -> {
+        bucket.objects.clear();
+        named = cluster.child(FileName.datedBackup(old.now));
+        bucket.put(named, old.backUpTo(temporary.resolve("backup")));
+        damage(named);
+        if (!fault.equals("backup")) {
+          bucket.put(named, fault.equals("gzip") ? new byte[] {0x1f, (byte) 0x8b} : new byte[0]);
+        }
+      }
+    }
+
+    for (ToolRun run :
+        List.of(
+            restoreInto(directory),
+            verify(),
+            run("extract", URL, "--prefix=", "--scratch-dir", temporary),
+            run("export-etcd", URL, "--output", temporary.resolve("db")))) {
+      assertThat(run.out() + run.err()).contains(named.toString());
+    }
+  }
+
+  private BucketUrl damage(BucketUrl object) {
+    byte[] bytes = Objects.requireNonNull(bucket.objects.get(object.key()));
+    bytes[bytes.length - 1] ^= 1;
+    return object;
+  }
+
+  @Test
+  void aTimeIsSearchedFromTheNewestChain() {
+    assertThat(restoreInto(directory, "--until", times.get(4)).expect(CLEAN).err())
+        .contains(" and " + times.get(4) + ", 3 h ago")
+        .doesNotContain("warning");
+
+    assertThat(bucket.downloads).noneMatch(name -> isBefore(name, 3));
+  }
+
+  @Test
+  void aColdChainHindersOnlyWhatNeedsIt() {
+    bucket.isCold = name -> isBefore(name, 1);
+
+    ToolRun next = restoreInto(directory, "--until", times.get(1)).expect(CLEAN);
+    assertThat(next.out()).contains("at index " + (bases.get(1) + 2) + ":");
+    assertThat(next.err()).containsOnlyOnce("is in cold storage");
+    restoreInto(temporary.resolve("base"), "--until", bases.get(1)).expect(CLEAN);
+    assertThat(verify().expect(CLEAN).err()).contains("warning: continuing without");
+
+    assertThat(
+            restoreInto(temporary.resolve("cold"), "--until", times.get(0))
+                .expect(UNAVAILABLE)
+                .err())
+        .contains("is in cold storage");
+  }
+
+  @Test
+  void aGapInAColdChainAndAnOldSingleBackupHinderNothing() throws IOException {
+    long lost = bases.get(0) + 2;
+    bucket.delete(URL.child(old.machine.clusterId()).child(FileName.ofSegment(lost, lost)));
+    String single = FileName.datedBackup(times.get(0));
+    bucket.put(URL.child(old.machine.clusterId()).child(single), new byte[1]);
+    bucket.isCold = name -> isBefore(name, 1) || name.equals(single);
+
+    restoreInto(directory).expect(CLEAN);
+
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+  }
+
+  @Test
+  void aLaterBackupOfARolledBackClusterIsNotPassedOver() throws IOException {
+    Path early = FileName.ofBase(bases.get(1)).in(archive);
+    String later = FileName.datedBackup(old.now.plusSeconds(60));
+    bucket.put(URL.child(old.machine.clusterId()).child(later), early);
+
+    assertThat(restoreInto(directory).expect(USAGE).err())
+        .contains("a single backup is newer than the archive", later);
+  }
+
+  @Test
+  void anArchiveWithoutLogIsAsNewAsTheUploadOfItsBase() throws IOException {
+    bucket.objects.clear();
+    BucketUrl cluster = URL.child(old.machine.clusterId());
+    bucket.put(cluster.child(FileName.ofBase(old.index())), old.archiveBase(archive));
+    Path early = FileName.ofBase(bases.get(1)).in(archive);
+    bucket.put(cluster.child(FileName.datedBackup(old.now)), early);
+
+    bucket.uploadTime = old.now.minusSeconds(60);
+    assertThat(restoreInto(directory).expect(USAGE).err()).contains("a single backup is newer");
+
+    bucket.uploadTime = old.now.plusSeconds(60);
+    restoreInto(directory).expect(CLEAN);
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+  }
+
+  @Test
+  void theListOfClustersHasTheirNewestWritesEvenIfOneIsCold() throws IOException {
+    String production = URL.child(old.machine.clusterId()) + "  indexes 2 to 17, newest write at ";
+    Instant newest = old.now;
+    old.continueAsRestored(new ClusterId(1, 1), GAP);
+    archive = temporary.resolve("rehearsal");
+    old.archiveBase(archive);
+    old.put("test", "x");
+    String cold = String.valueOf(old.archiveLog(archive).getFileName());
+    upload();
+
+    assertThat(restoreInto(directory).expect(USAGE).err())
+        .contains(production + newest, "newest write at " + old.now, "those of a rehearsal");
+    bucket.isCold = cold::equals;
+    assertThat(verify("--max-age=1h").expect(USAGE).err())
+        .contains(production + newest, "is in cold storage");
+  }
+
+  @Test
+  void readOnlyKeysAreRefusedBeforeAnyDownloadUnlessTheGapIsGiven() {
+    bucket.isReadOnly = true;
+
+    assertThat(restoreInto(directory).expect(UNAVAILABLE).err())
+        .contains("cannot be recorded: access denied", "--index-gap");
+    assertThat(bucket.downloads).isEmpty();
+    restoreInto(directory, "--index-gap", GAP).expect(CLEAN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"--until=5", "--end=5", "--skip-damaged", "--no-checksum", "--replay"})
+  void anOptionThatASingleBackupCannotTakeIsRefusedBeforeItsDownload(String option)
+      throws IOException {
+    bucket.objects.clear();
+    Path backup = old.backUpTo(temporary.resolve("backup"));
+    bucket.put(URL.child(old.machine.clusterId()).child(FileName.datedBackup(old.now)), backup);
+
+    ToolRun run = option.equals("--replay") ? verify(option) : restoreInto(directory, option);
+
+    assertThat(run.expect(USAGE).err()).contains(option.replaceFirst("=.*", "") + " needs");
+    assertThat(bucket.downloads).isEmpty();
+  }
+
+  @Test
+  void aRepeatedRestoreFollowsTheBucket() throws IOException {
+    String rehearsal = restoreInto(directory).cluster();
+    List<String> objects = List.copyOf(bucket.objects.keySet());
+    ToolRun same = restoreInto(directory, "--again");
+    assertThat(same.cluster()).isEqualTo(rehearsal);
+    assertThat(same.err()).contains("changes nothing", " and " + old.now);
+    assertThat(bucket.objects.keySet()).containsExactlyElementsOf(objects);
+
+    bucket.isDown = true;
+    String receipt = Files.readString(directory.resolve(Replacement.RECEIPT));
+    restoreInto(directory, "--again").expect(UNAVAILABLE);
+    assertThat(directory.resolve(Replacement.RECEIPT)).hasContent(receipt);
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+
+    bucket.isDown = false;
+    old.put("newer", "x");
+    old.archiveLog(archive);
+    upload();
+    assertThat(restoreInto(directory, "--again").cluster()).isNotEqualTo(rehearsal);
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+  }
+}

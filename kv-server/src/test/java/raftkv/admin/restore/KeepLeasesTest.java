@@ -1,0 +1,75 @@
+package raftkv.admin.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.admin.restore.OldCluster.bytes;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import raftkv.errors.ExitCode;
+import raftkv.state.KvStateMachine;
+import raftkv.state.lease.Lease;
+import raftkv.state.model.GrantLease;
+
+/** {@code restore --keep-leases}. */
+final class KeepLeasesTest {
+  private final OldCluster old = new OldCluster();
+
+  @TempDir Path temporary;
+
+  @Test
+  void keysStayWithTheirLeasesButLocksDoNot() throws IOException {
+    old.put("plain/ab", "no lease");
+    old.put("event", "large".repeat(200), 0xab);
+    old.put("lock/ab", "shares its lease", 0xab);
+    old.put("lock/cd", "large".repeat(200), 0xcd);
+    old.put("lock/-2", "negative, as etcd writes it", -2);
+    old.put("lock/fffffffffffffffd", "negative, as kv-client writes it", -3);
+    old.put("node1", "ends in its lease by chance", 1);
+    old.put("owner/cd", "ends in another lease", 1);
+    old.apply(new GrantLease(null, 5, 1_000));
+
+    ToolRun run = restore("kept", "--keep-leases").expect(ExitCode.CLEAN);
+
+    KvStateMachine state = ToolRun.stateOf(temporary.resolve("kept"));
+    List<String> keys = new ArrayList<>();
+    state.now().scan(entry -> keys.add(entry.keyText()));
+    assertThat(keys).containsExactly("event", "node1", "owner/cd", "plain/ab");
+    assertThat(state.get(bytes("event"))).isEqualTo(old.machine.get(bytes("event")));
+    assertThat(state.leases().page(Long.MIN_VALUE, 10))
+        .extracting(Lease::id)
+        .containsExactly(1L, 0xabL);
+    assertThat(state.leases().keyCount(1)).isEqualTo(2);
+    assertThat(run.err()).contains("locks and elections are not restored; dropping 4:", "lock/cd");
+  }
+
+  @Test
+  void aSilentLeaseGetsItsFullTimeAgain() throws IOException {
+    old.put("event", "x", 7);
+    old.machine.leases().tick(5_000);
+    old.machine.leases().left(7, old.machine.leases().get(7).grantIndex(), 10);
+
+    restore("kept", "--keep-leases").expect(ExitCode.CLEAN);
+
+    assertThat(ToolRun.stateOf(temporary.resolve("kept")).leases().get(7).leftMillis())
+        .isEqualTo(60_000);
+  }
+
+  @Test
+  void membersWithAndWithoutTheOptionDoNotFormOneCluster() throws IOException {
+    old.put("event", "x", 7);
+
+    ToolRun dropped = restore("dropped");
+
+    assertThat(dropped.err()).contains("dropping 1:\n  event\n", "add --keep-leases");
+    assertThat(restore("kept", "--keep-leases").cluster()).isNotEqualTo(dropped.cluster());
+  }
+
+  private ToolRun restore(String directory, Object... options) throws IOException {
+    Path backup = old.backUpTo(temporary.resolve("backup"));
+    return ToolRun.restore(backup, temporary.resolve(directory), options);
+  }
+}

@@ -1,0 +1,300 @@
+package raftkv.admin.restore;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.security.crypto.bcrypt.BCrypt;
+import raftkv.admin.Tools;
+import raftkv.command.Progress;
+import raftkv.errors.ExitCode;
+import raftkv.raft.Bytes;
+import raftkv.raft.Membership;
+import raftkv.raft.NodeId;
+import raftkv.state.KvStateMachine;
+import raftkv.state.auth.AuthState;
+import raftkv.state.auth.User;
+import raftkv.state.model.Access;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.Limit;
+import raftkv.state.model.Permission;
+import raftkv.state.store.EntrySource;
+
+/**
+ * Data directories that earlier versions have written open unchanged, with all that is in them. The
+ * files are never regenerated. Each is named by its commit and has a snapshot and newer log. The
+ * hashes and identities below are those that the releases printed.
+ *
+ * <p>The directory and the backup of 5349f795 contain leases, history, transactions and sessions,
+ * written through both APIs. Those of 22489280 contain users, and large values in a value file and
+ * in the WAL. Its cluster began as node 1, to which a voter and a replica were added. After the
+ * backup and the last snapshot, node 4 joined, node 2 was removed, a user was added, and a large
+ * value was overwritten.
+ *
+ * <p>The directory, backup and archive of 49de96e2 are of one cluster, with users, large values and
+ * a key that is not UTF-8. Node 2 joined while the archiver ran. The backup is of index 38. Entry
+ * 45 deletes the prefix large/, and 57 reverts that. Then a value was overwritten and a user added.
+ *
+ * <p>Those of 0de3e13f are of one node that was restored from that backup at level 3, and got new
+ * users. The archive's base is of index 1000000043. Then the level rose to 4, the limit of
+ * operations to 1,000, and one transaction put 200 keys. One of them was deleted, and the history
+ * compacted. After the backup and the last snapshot, another transaction overwrote 150 of them.
+ *
+ * <p>Those of 705b1190 are of one node that was restored from that backup, without its users. The
+ * archive's base is of index 2000000060. Then the level rose to 5, a large value was put and
+ * deleted, a compare-and-set lost, and a key got a TTL. One put follows the backup and the last
+ * snapshot.
+ */
+class ReleasedDataTest {
+  @TempDir Path directory;
+  private final Progress quiet = new Progress(line -> {}, () -> 0);
+
+  @ParameterizedTest
+  @CsvSource({
+    "fb9f2d8.zip,  applied=9 keys=5 sessions=8 hash=fd9f79bfc38209afbab57e3e1f71fb26",
+    "819cb270.zip, applied=23 keys=9 sessions=8 hash=7964fd1a05fed3337cc0cc340e24b551",
+    "5349f795.zip, applied=27 keys=5 sessions=2 hash=8839b5685bf9272f0abb545d51616daa",
+    "22489280.zip, applied=121 keys=5 sessions=6 hash=489f485371457122e1257646194f13e0",
+    "49de96e2.zip, applied=78 keys=6 sessions=5 hash=0b05fc93dfce729a699172bae11eef62",
+    "0de3e13f.zip, applied=1000000067 keys=206 sessions=6 hash=61eb2f6aa209c2fb0c0d3856d6f386a3",
+    "705b1190.zip, applied=2000000069 keys=207 sessions=4 hash=f842e1f3f6dbf2f545532837dd024748"
+  })
+  void isWhole(String archive, String state) throws IOException {
+    unpack(archive, directory);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+
+    Tools.run(
+        new String[] {"verify", directory.toString()},
+        new PrintStream(out, true, StandardCharsets.UTF_8),
+        System.err);
+
+    assertThat(out.toString(StandardCharsets.UTF_8))
+        .contains(" state " + state + "\n")
+        .endsWith(" result faults=0 intact\n");
+  }
+
+  @Test
+  void historyAndLastAcknowledgedWriteAreReadable() throws Exception {
+    unpack("5349f795.zip", directory);
+    List<String> notes = new ArrayList<>();
+
+    KvStateMachine committed = state(false, notes::add);
+    KvStateMachine whole = state(true, notes::add);
+
+    // The last put was acknowledged, but no later WAL record says that it is committed.
+    assertThat(notes).singleElement().asString().contains("may include acknowledged writes");
+    assertThat(contents(committed.now())).contains("plain=second");
+    assertThat(contents(whole.now()))
+        .containsExactly(
+            "leased/a=1", "order/17=shipped", "plain=third", "ttl/invoice=new", "ttl/late=x");
+    assertThat(contents(whole.capture().rolledBack(whole.history(), 3, KeyRange.ALL)))
+        .containsExactly("plain=first");
+  }
+
+  @Test
+  void backupRestoresToTheSameClusterAndNamesItsLeasedKeys() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/5349f795.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("dropping 3:\n  leased/a\n  leased/b\n  ttl/invoice\n")
+        .contains("index 18: 2 keys, hash 3db8552996dad5ba1f7c4122bd044819")
+        .contains("cluster f3296022e9c092e5decf1c5474583487");
+    assertThat(BackupSource.read(backup, quiet).machine().recomputeHash())
+        .hasToString("e46cc5a3cca819077a0867e685007737");
+    assertThat(state(false, note -> {}).level()).isEqualTo(2);
+  }
+
+  @Test
+  void largeValuesUsersAndChangedMembersAreReadable() throws IOException {
+    unpack("22489280.zip", directory);
+
+    try (DirectorySource source =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(largeValues(source))
+          .containsExactlyInAnyOrder(
+              "c".repeat(40_000), "b".repeat(5_000), "o".repeat(20_000), "t".repeat(6_000));
+      assertUsers(source.machine().auth(), "alice", "bob", "root");
+      Membership members = source.machine().membership();
+      assertThat(members.voters()).containsExactly(new NodeId(1), new NodeId(4));
+      assertThat(members.isReplica(new NodeId(3))).isTrue();
+      assertThat(members.removedAt(new NodeId(2))).isEqualTo(103);
+      assertThat(members.address(new NodeId(4))).isEqualTo("127.0.0.1:24504");
+    }
+  }
+
+  @Test
+  void backupRestoresLargeValuesAndUsers() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/22489280.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("dropping 1:\n  ttl/large\n")
+        .contains("index 82: 4 keys, hash 34f4d9d6a1482d4702d1f322fd3227c6")
+        .contains("cluster c7aa4eb9b061c1b4126dfb0c0f26a233");
+    assertThat(BackupSource.read(backup, quiet).machine().hash())
+        .hasToString("d1db8fbd9235895d577047615d070a6f");
+    try (DirectorySource restored =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(largeValues(restored))
+          .containsExactlyInAnyOrder("a".repeat(70_000), "b".repeat(5_000), "o".repeat(20_000));
+      assertUsers(restored.machine().auth(), "alice", "root");
+    }
+  }
+
+  /** Members that restore with different releases must get the same state and cluster. */
+  @Test
+  void backupWithABinaryKeyRestoresAsInItsRelease() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/49de96e2.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 38: 5 keys, hash e6bd9a90ac4b7646f1df37ff214fb43d")
+        .contains("cluster 7609b71c2c0bc88d1ea79970efba4121");
+  }
+
+  @Test
+  void archiveRestoresToItsEnd(@TempDir Path archive) throws IOException {
+    unpack("49de96e2-archive.zip", archive);
+
+    assertThat(ToolRun.of("verify", archive).expect(ExitCode.CLEAN).out())
+        .contains("restorable firstIndex=16 lastIndex=75 ");
+    assertThat(restore(archive))
+        .contains("index 75: 5 keys, hash 75bf0fa2df8edf7dd8cc67e6134abe59")
+        .contains("cluster 6a2e5a8147cbc5dc35dbfeca10b4edcb");
+    try (DirectorySource restored =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(largeValues(restored))
+          .containsExactlyInAnyOrder("c".repeat(40_000), "b".repeat(5_000), "o".repeat(20_000));
+      assertUsers(restored.machine().auth(), "alice", "bob", "root");
+    }
+  }
+
+  @Test
+  void archiveRestoresToAnEarlierIndexWithItsLeases(@TempDir Path archive) throws IOException {
+    unpack("49de96e2-archive.zip", archive);
+
+    assertThat(restore(archive, "--until=46", "--keep-leases"))
+        .contains("index 46: 3 keys, hash 97d5bd5eb7a7dcf7df1467ff93b0b8f0")
+        .contains("cluster 8864fcf0e6b7a3ec6c44147466f6cf2d");
+  }
+
+  @Test
+  void backupOfLevel4KeepsItsLimitOfOperations() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/0de3e13f.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 1000000058: 205 keys, hash 06ff2d92dfacd892cc5435fa1a74dec3")
+        .contains("cluster 4a120b02583a8469b6f60cb5bf6bc493");
+    assertRestoredAtLevel4();
+  }
+
+  @Test
+  void archiveReplaysTheRaiseToLevel4AndLargeTransactions(@TempDir Path archive)
+      throws IOException {
+    unpack("0de3e13f-archive.zip", archive);
+
+    assertThat(restore(archive))
+        .contains("index 1000000068: 205 keys, hash 3d064a02277eff003fb71ca692c135de")
+        .contains("cluster f249105efc9f0426382befdb501ad1cd");
+    assertRestoredAtLevel4();
+  }
+
+  @Test
+  void backupOfLevel5RestoresAtThatLevel() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/705b1190.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 2000000065: 205 keys, hash e9e6cbe6633d4a95bf71fd9386b2fbfd")
+        .contains("cluster ad8dbac4ea54d55ef36603a8b9cdae01");
+    assertThat(state(false, note -> {}).level()).isEqualTo(5);
+  }
+
+  @Test
+  void archiveReplaysTheRaiseToLevel5(@TempDir Path archive) throws IOException {
+    unpack("705b1190-archive.zip", archive);
+
+    assertThat(restore(archive))
+        .contains("index 2000000070: 206 keys, hash ab009ba2e9675f41893c89bccaeae847")
+        .contains("cluster f0ace1f1fa4593858d4ac44027d48da9");
+    assertThat(state(false, note -> {}).level()).isEqualTo(5);
+  }
+
+  private void assertRestoredAtLevel4() throws IOException {
+    try (DirectorySource restored =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      assertThat(restored.machine().level()).isEqualTo(4);
+      assertThat(restored.machine().onlineLimits().bound(Limit.TXN_OPERATIONS)).isEqualTo(1_000);
+      assertThat(largeValues(restored))
+          .containsExactlyInAnyOrder("a".repeat(70_000), "b".repeat(5_000), "o".repeat(20_000));
+      assertUsers(restored.machine().auth(), "alice", "root");
+    }
+  }
+
+  private static void assertUsers(AuthState auth, String... names) {
+    assertThat(auth.isEnabled()).isTrue();
+    assertThat(auth.users()).extracting(User::name).containsExactlyInAnyOrder(names);
+    User alice = auth.user("alice");
+    assertThat(BCrypt.checkpw("alice-password", EntryDescription.text(alice.passwordHash())))
+        .isTrue();
+    assertThat(alice.roles()).containsExactly("web");
+    assertThat(auth.role("web").permissions())
+        .containsExactly(new Permission(bytes("large/"), bytes("large0"), Access.READ_WRITE));
+  }
+
+  private static Bytes bytes(String text) {
+    return Bytes.wrap(text.getBytes(StandardCharsets.UTF_8));
+  }
+
+  private KvStateMachine state(boolean uncommitted, Consumer<String> notes) {
+    try (DirectorySource source =
+        DirectorySource.read(directory, uncommitted, false, quiet, notes)) {
+      return source.machine();
+    }
+  }
+
+  private List<String> largeValues(RestoreSource source) {
+    List<String> values = new ArrayList<>();
+    source.copyValues(
+        (handle, value) -> values.add(new String(value, StandardCharsets.UTF_8)), quiet);
+    return values;
+  }
+
+  /** Restores node 1 of three into the directory, and returns what the tool printed. */
+  private String restore(Path source, String... options) {
+    List<String> words = new ArrayList<>(List.of("restore", source.toString()));
+    words.addAll(List.of("--id=1", "--members=1,2,3", "--cluster=word", "--data-dir=" + directory));
+    words.addAll(List.of(options));
+    ToolRun run = ToolRun.of(words.toArray()).expect(ExitCode.CLEAN);
+    return run.err() + run.out();
+  }
+
+  private static List<String> contents(EntrySource entries) {
+    List<String> found = new ArrayList<>();
+    entries.scan(
+        KeyRange.prefix(Bytes.EMPTY),
+        false,
+        entry -> found.add(entry.keyText() + "=" + EntryDescription.text(entry.value().bytes())));
+    return found;
+  }
+
+  static void unpack(String archive, Path target) throws IOException {
+    try (InputStream file = ReleasedDataTest.class.getResourceAsStream("/released/" + archive);
+        ZipInputStream zip = new ZipInputStream(file)) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        Files.copy(zip, target.resolve(entry.getName()));
+      }
+    }
+  }
+}
