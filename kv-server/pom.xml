@@ -116,6 +116,23 @@
   </build>
 
   <profiles>
+    <!-- Records the commit, in a checkout. -->
+    <profile>
+      <id>commit</id>
+      <activation>
+        <file>
+          <exists>${basedir}/../.git</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <profile>
       <!-- With -Dmaven.test.skip, as bin/kv-cluster builds, there is no such jar. -->
       <id>tests</id>

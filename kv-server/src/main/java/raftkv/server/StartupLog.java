@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import java.util.stream.Collectors;
+import raftkv.os.BuildCommit;
 import raftkv.ports.SnapshotFile;
 import raftkv.raft.DurableState;
 import raftkv.raft.SnapshotMeta;
@@ -19,6 +20,7 @@ final class StartupLog {
             .collect(Collectors.joining(","));
     return "starting kv-server version="
         + dependencies.version()
+        + BuildCommit.of(StartupLog.class).map(" commit="::concat).orElse("")
         + " node="
         + config.self()
         + " listen="
@@ -61,8 +63,8 @@ final class StartupLog {
   static String snapshot(
       ServerConfig config, SnapshotFile snapshot, String summary, DurableState durable) {
     String log = StartChoice.of(durable.snapshot(), durable.entries()).match(new LogWords(durable));
-    return "snapshot restored: last="
-        + snapshot.meta().lastIncluded()
+    return "snapshot restored: index="
+        + snapshot.meta().lastIncluded().index()
         + " bytes="
         + snapshot.sizeBytes()
         + " hash="
@@ -101,7 +103,7 @@ final class StartupLog {
 
   /** The size of the write-ahead log. */
   static String log(ServerConfig config, RecoveredLog.Facts facts) {
-    return "log opened: segments="
+    return "write-ahead log opened: segments="
         + facts.segments()
         + " entries="
         + facts.entries()

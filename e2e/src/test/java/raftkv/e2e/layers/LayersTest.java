@@ -49,7 +49,9 @@ final class LayersTest {
         "raftkv.api",
         "raftkv.api.json",
         "raftkv.monitoring.health",
-        "raftkv.admin",
+        "raftkv.admin.inspect",
+        "raftkv.admin.restore",
+        "raftkv.command",
         "raftkv.server.runtime",
         "raftkv.server",
         "raftkv.client",
@@ -65,6 +67,12 @@ final class LayersTest {
       })
   void rulesSeeThePackage(String name) {
     assertThat(CODE.containPackage(name)).isTrue();
+  }
+
+  @Test
+  void rulesSeeWhichClassesAreInProto() {
+    assertThat(Layers.isInProto(CODE.get("raftkv.address.NodeAddress"))).isTrue();
+    assertThat(Layers.isInProto(CODE.get("raftkv.server.Main"))).isFalse();
   }
 
   @Test
