@@ -13,6 +13,7 @@ All other lines are reports, "MILLIS NAME WHAT DETAIL". MILLIS is only for the l
   put VALUE, get COUNT           a call succeeded
   event VALUE, observed VALUE    the application's watch, or the second client's, delivered a value
   failed WHY, lost WHY           a call or a watch failed; the library gave up the lock
+  took MILLIS HAS_FAILED         a call of the Go client ended
 """
 
 import contextlib

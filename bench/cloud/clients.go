@@ -62,9 +62,12 @@ func repeat(name string, call func(context.Context) error) {
 		defer loops.Done()
 		for !finishing.Load() {
 			ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
-			if err := call(ctx); err != nil {
+			begin := time.Now()
+			err := call(ctx)
+			if err != nil {
 				report(name, "failed", err)
 			}
+			report(name, "took", fmt.Sprintf("%.1f %t", time.Since(begin).Seconds()*1000, err != nil))
 			cancel()
 			time.Sleep(time.Duration(pauseMillis.Load()) * time.Millisecond)
 		}

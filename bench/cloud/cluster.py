@@ -174,10 +174,12 @@ class Node:
         """Calls etcd's JSON API. Returns an empty object if the call fails."""
         return json.loads(self._request("POST", path, json.dumps(body), timeout) or "{}")
 
+    def metrics(self) -> str:
+        return self._request("GET", "/metrics", None, 5)
+
     def election_timeout_ms(self) -> float:
         """The current maximum of raft-kv, which adapts to the load."""
-        metrics = self._request("GET", "/metrics", None, 5)
-        [seconds] = re.findall(r"^raftkv_election_timeout_seconds (.*)$", metrics, re.MULTILINE)
+        [seconds] = re.findall(r"^raftkv_election_timeout_seconds (.*)$", self.metrics(), re.MULTILINE)
         return float(seconds) * 1000
 
     def run_cli(self, *words: str) -> None:
@@ -194,8 +196,7 @@ class Node:
 
     def is_healthy(self) -> bool:
         """raft-kv is ready while it still regards its disk as full, and a second full disk would then stop writes."""
-        metrics = self._request("GET", "/metrics", None, 5)
-        return self.system.is_etcd or bool(re.search(r"^raftkv_healthy\b.* 1(\.0)?$", metrics, re.MULTILINE))
+        return self.system.is_etcd or bool(re.search(r"^raftkv_healthy\b.* 1(\.0)?$", self.metrics(), re.MULTILINE))
 
     def await_serving(self) -> None:
         if seconds_until(self.serves, 180) > 180:

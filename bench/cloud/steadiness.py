@@ -286,8 +286,7 @@ def busy_threads(cluster: Cluster, count: int) -> Generator[None]:
 
 def lateness_and_timeout_ms(node: Node) -> tuple[float, float] | None:
     """Takes both from one response. Returns None if the node is too busy to respond."""
-    text = node._request("GET", "/metrics", None, 5)  # pyright: ignore[reportPrivateUsage]
-    metrics = dict(re.findall(r"^raftkv_(\w+)_seconds (.*)$", text, re.MULTILINE))
+    metrics = dict(re.findall(r"^raftkv_(\w+)_seconds (.*)$", node.metrics(), re.MULTILINE))
     return (float(metrics["loop_lateness"]) * 1000, float(metrics["election_timeout"]) * 1000) if metrics else None
 
 
