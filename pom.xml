@@ -80,11 +80,19 @@
     <lint.categories>-Xlint:all</lint.categories>
     <!-- Set for newer virtual machines by a profile below. -->
     <test.jvm.newer/>
-    <!-- Short tests run faster without Java's second compiler; profile "long" uses it. -->
-    <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
-    <test.jvm>-Xmx768m -XX:+UseSerialGC ${test.jvm.compiler} ${test.jvm.newer}</test.jvm>
-    <!-- Test classes that run at a time, each in a virtual machine of its own. Many of them wait. -->
-    <test.forks>4</test.forks>
+    <!-- Short tests run faster without Java's second compiler; profile "long" uses it. Turning it off also
+         shrinks the default code cache to 48 MB. -->
+    <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.jvm.compiler>
+    <!-- Huge pages save page faults. Only Linux knows the option, and it would warn where they are disabled. -->
+    <test.jvm.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.jvm.pages>
+    <!-- Loads classes without verifying them, and without a full GC each time the metaspace grows. -->
+    <test.jvm.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=128m</test.jvm.classes>
+    <test.jvm>-Xmx768m -XX:+UseSerialGC ${test.jvm.classes} ${test.jvm.compiler} ${test.jvm.pages} ${test.jvm.newer}</test.jvm>
+    <!-- How many JVMs run a module's tests. Each one loads and compiles the same code again, which costs more
+         than most default tests do. Many long tests wait, so they get more JVMs than there are cores. -->
+    <test.forks.default>1</test.forks.default>
+    <test.forks.long>4</test.forks.long>
+    <test.forks>${test.forks.default}</test.forks>
     <!-- Tests provoke faults, so their output goes to target/*-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- By their tag; profile "long" turns the two around. -->
@@ -595,6 +603,7 @@
       <id>long</id>
       <properties>
         <test.groups>long</test.groups>
+        <test.forks>${test.forks.long}</test.forks>
         <!-- Each fork compiles the same code again. With less inlining, that takes far less CPU time. -->
         <test.jvm.compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jvm.compiler>
         <test.excluded.groups>release</test.excluded.groups>

@@ -11,7 +11,7 @@
 
   <properties>
     <main.class>raftkv.bench.Main</main.class>
-    <test.forks>2</test.forks>
+    <test.forks.long>2</test.forks.long>
   </properties>
 
   <dependencies>

@@ -12,7 +12,7 @@
   <properties>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
-    <test.forks>3</test.forks>
+    <test.forks.long>3</test.forks.long>
     <!-- Class archives take longer to make than they save the default tests. Two profiles need them. -->
     <exec.skip>true</exec.skip>
   </properties>

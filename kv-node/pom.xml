@@ -9,6 +9,11 @@
   <artifactId>kv-node</artifactId>
   <description>The node as a library: recovery, loop, state machine, storage and request layer</description>
 
+  <properties>
+    <!-- These tests never wait, so more JVMs would only add warm-up time. -->
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>raftkv</groupId>

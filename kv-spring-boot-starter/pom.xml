@@ -12,7 +12,7 @@
   <properties>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- Loading Spring and a node takes longer than the tests, so they share one JVM. -->
-    <test.forks>1</test.forks>
+    <test.forks.long>1</test.forks.long>
     <!-- Spring's classes name annotations that are not on the class path. -->
     <lint.categories>-Xlint:all,-classfile</lint.categories>
   </properties>
