@@ -131,7 +131,8 @@ final class ExportEtcdToolTest extends ArchiveFixture {
       assertThat(exported().entries())
           .isNotEmpty()
           .zipSatisfy(expected, ExportEtcdToolTest::assertSameButForTheKind);
-      assertThat(expected).allMatch(entry -> entry.modIndex() < revision());
+      long revision = revision();
+      assertThat(expected).allMatch(entry -> entry.modIndex() < revision);
       assertThat(exported().auth().isEnabled()).isEqualTo(source.auth().isEnabled());
     }
   }

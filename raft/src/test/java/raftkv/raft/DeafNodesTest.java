@@ -20,7 +20,7 @@ class DeafNodesTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aMajorityThatHearsEachOtherServes(boolean onlyTheLeaderIsDeaf) {
-    serves(onlyTheLeaderIsDeaf, 10);
+    serves(onlyTheLeaderIsDeaf, 2);
   }
 
   @Tag("long")

@@ -3,6 +3,7 @@ package raftkv.e2e.docs;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -64,18 +65,23 @@ final class CitationFinder {
     List<String> findings = new ArrayList<>();
     BiConsumer<MatchResult, String> finding =
         (place, what) -> findings.add(lineOf(text, place.start()) + ": " + what);
-    findRules(joined, finding);
-    findSections(joined, finding);
-    findDecisions(joined, finding);
-    find(HAZARD, joined, found -> finding.accept(found, "no page has " + found.group()));
-    find(
-        PAGE,
-        joined,
-        found -> {
-          if (!isPage(file, found.group())) {
-            finding.accept(found, "there is no page " + found.group());
-          }
-        });
+    // The patterns are slow, and most files lack the words that they require.
+    String lower = text.toLowerCase(Locale.ROOT);
+    if (lower.contains("rule") || lower.contains("safety")) {
+      findRules(joined, finding);
+    }
+    if (text.contains("\u00a7")) {
+      findSections(joined, finding);
+    }
+    if (text.contains("ADR")) {
+      findDecisions(joined, finding);
+    }
+    if (lower.contains("hazard")) {
+      find(HAZARD, joined, found -> finding.accept(found, "no page has " + found.group()));
+    }
+    if (text.contains(".md")) {
+      findPages(file, joined, finding);
+    }
     if (file.toString().endsWith(".md")) {
       findLinks(file, joined, finding);
     }
@@ -121,6 +127,17 @@ final class CitationFinder {
             if (!decisions.contains(Integer.valueOf(number))) {
               finding.accept(found, "there is no ADR " + number);
             }
+          }
+        });
+  }
+
+  private void findPages(Path file, String text, BiConsumer<MatchResult, String> finding) {
+    find(
+        PAGE,
+        text,
+        found -> {
+          if (!isPage(file, found.group())) {
+            finding.accept(found, "there is no page " + found.group());
           }
         });
   }

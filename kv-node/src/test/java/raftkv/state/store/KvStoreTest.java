@@ -192,7 +192,8 @@ final class KvStoreTest {
 
   /** Returns keys of equal length that ascend with the number. */
   private static byte[] key(int number) {
-    return String.format("%08d", number).getBytes(UTF_8);
+    String digits = Integer.toString(number);
+    return ("0".repeat(8 - digits.length()) + digits).getBytes(UTF_8);
   }
 
   /** Returns a key of random length and random bytes, including negative ones. */
