@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -126,6 +127,7 @@ class BackpressureTest {
     assertThat(small.isThere()).isFalse();
   }
 
+  @Tag("long")
   @Test
   void heldWritesDoNotCrowdOutReads() {
     fallBehind(10 * HEAP_BYTES); // so that their number is the limit, not their size

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
@@ -83,6 +84,7 @@ final class DeleteSharingTest extends ValueCluster {
     assertKnowsTheDeletes(third);
   }
 
+  @Tag("long")
   @Test
   void anEmptyNodeGetsTheTable() {
     churnAndCheckpoint(leader, second, third);

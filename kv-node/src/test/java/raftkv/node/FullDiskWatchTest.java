@@ -17,6 +17,7 @@ import raftkv.state.watch.Watches;
 
 /** Changes that are held for watches do not keep a disk full. */
 final class FullDiskWatchTest extends SmallDisks {
+  @Tag("long")
   @Test
   void anIdleWatchDoesNotKeepDeletedValues() {
     start(16);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -272,6 +273,7 @@ final class JoinTest extends MemberCluster {
     assertThat(wiped.machine.get(ValueCluster.key("kept"))).isNotNull();
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 8, 12, 20, 60})
   void survivesTheDeathOfTheLeaderOrTheJoinerAtAnyStep(int millis) {

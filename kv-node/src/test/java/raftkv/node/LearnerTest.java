@@ -6,6 +6,7 @@ import static raftkv.node.VirtualTime.MILLI;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -110,6 +111,7 @@ final class LearnerTest extends MemberCluster {
     awaitRole(replica, MemberRole.REPLICA);
   }
 
+  @Tag("long")
   @Test
   void aReplicasFullDiskDropsNoHistoryUntilItIsPromoted() {
     tuning = config -> config.withSnapshots(config.snapshots().withinHeap(1L << 30));
@@ -169,6 +171,7 @@ final class LearnerTest extends MemberCluster {
     assertServes(awaitRole(joiner, MemberRole.VOTER));
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void writesAreHeldForASlowLearnerButNeverForAReplica(boolean replica) {

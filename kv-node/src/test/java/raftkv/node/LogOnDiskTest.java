@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -38,6 +39,7 @@ class LogOnDiskTest {
     return cluster;
   }
 
+  @Tag("long")
   @Test
   void filesMakeASnapshotDueAndLimitTheKeptLog() {
     FixedCluster cluster = quiet(301);
@@ -103,6 +105,7 @@ class LogOnDiskTest {
     }
   }
 
+  @Tag("long")
   @Test
   void retriesASnapshotUntilThereIsSpace() {
     FixedCluster cluster = quiet(304);

@@ -98,6 +98,7 @@ final class LongLogTest {
     cluster.await("compaction", () -> leader.probe.compactedIndex > index + 200);
   }
 
+  @Tag("long")
   @Test
   void releasesAPinThatExceedsItsBudget() {
     long index = writeDuringATransfer(100);

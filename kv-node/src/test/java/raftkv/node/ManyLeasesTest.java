@@ -55,6 +55,7 @@ class ManyLeasesTest {
     cluster.network.tap = this::observe;
   }
 
+  @Tag("long")
   @Test
   void idleLeasesCostOneBoundedEntryPerInterval() {
     cluster.pass(5_000);
@@ -107,6 +108,7 @@ class ManyLeasesTest {
     assertThat(entryBytes).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void blockedRenewalsFollowTheNextLeader() {
     cluster.pass(7_000);
@@ -122,6 +124,7 @@ class ManyLeasesTest {
     assertThat(responses.stream().filter(Outcome::isDone).count()).isEqualTo(LEASES);
   }
 
+  @Tag("long")
   @Test
   void waitingRequestsAreLimitedAndFailAtTheirDeadline() {
     KvNode follower = cluster.otherThan(cluster.leaderNow());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.Arrays;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,6 +32,7 @@ final class PartialStateTest extends MemberCluster {
     PROMOTED_REPLICA
   }
 
+  @Tag("long")
   @ParameterizedTest
   @EnumSource
   void restartsWhileCatchingUpDoNotEndTheWait(Past past) {
@@ -47,6 +49,7 @@ final class PartialStateTest extends MemberCluster {
     assertThat(node.machine.keyCount()).isEqualTo(node(1).machine.keyCount());
   }
 
+  @Tag("long")
   @Test
   void aDirectoryOfAnEarlierReleaseIsMarkedIfItsNodeAwaitsAdmission() throws IOException {
     KvNode node = wipeAndCatchUpHalfway(Past.FOUNDER);

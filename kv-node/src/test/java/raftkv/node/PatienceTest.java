@@ -5,6 +5,7 @@ import static raftkv.node.VirtualTime.MILLI;
 
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -185,6 +186,7 @@ class PatienceTest {
     assertTimeouts(300);
   }
 
+  @Tag("long")
   @Test
   void patienceEndsAfterThirtySecondsOfLoadAndReturnsWithARestart() {
     KvNode leader = startCold(9);

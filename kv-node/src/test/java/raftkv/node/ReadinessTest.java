@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.boot.Platform.Job;
 import raftkv.node.contract.MemberRequest;
@@ -101,6 +102,7 @@ final class ReadinessTest extends MemberCluster {
     assertThat(isOpen(3)).isFalse();
   }
 
+  @Tag("long")
   @Test
   void anElectionMakesNoNodeUnready() {
     formReady();
@@ -173,6 +175,7 @@ final class ReadinessTest extends MemberCluster {
     assertThat(closings()).isZero();
   }
 
+  @Tag("long")
   @Test
   void aNodeThatIsCutOffStaysOpenButOneThatRestartsThereDoesNotOpen() {
     formReady();

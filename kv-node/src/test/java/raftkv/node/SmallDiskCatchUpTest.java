@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -247,6 +248,7 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     assertThat(network.snapshotBytes).isBetween(tooLarge + 1, 2 * tooLarge - 1);
   }
 
+  @Tag("long")
   @Test
   void aFollowerThatStaysFullRequestsSnapshotsLessAndLessOften() {
     start("hot");
@@ -301,6 +303,7 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     assertThat(third.probe.arrived).isZero();
   }
 
+  @Tag("long")
   @Test
   void aLogRepairRefusesASnapshotThatDoesNotFitAndGetsASmallerOne() {
     retainedLogBytes = 0;
@@ -355,6 +358,7 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     assertThat(third.probe.arrived).isEqualTo(1);
   }
 
+  @Tag("long")
   @Test
   void aFollowerWhosePeersHaveForgottenItsHashesGetsASnapshot() {
     start("hot");

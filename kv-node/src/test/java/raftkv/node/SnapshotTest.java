@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -248,6 +249,7 @@ class SnapshotTest {
    * The leader of seven members is the last to write a snapshot. Its snapshot must be due before
    * writes are refused, because otherwise both would wait for each other.
    */
+  @Tag("long")
   @Test
   void theLastMemberWritesItsSnapshotBeforeWritesAreRefused() {
     FixedCluster cluster = new FixedCluster(7, 220);

@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.turn.JoinSettings;
@@ -32,6 +33,7 @@ final class SoleFounderTest extends MemberCluster {
     assertThat(wiped.machine.get(ValueCluster.key("kept"))).isNotNull();
   }
 
+  @Tag("long")
   @Test
   void aSoleFounderFormsOnceEveryRequiredNodeHasSaidThatItIsBlank() {
     found(1);

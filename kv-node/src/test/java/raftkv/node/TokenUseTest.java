@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.security.crypto.bcrypt.BCrypt;
 import raftkv.errors.Outcome;
@@ -90,6 +91,7 @@ class TokenUseTest extends ValueCluster {
     pass(200);
   }
 
+  @Tag("long")
   @Test
   void aTokenInUseSurvivesWeeksOfRotationsARestartAndAFailover() {
     useFor(21);

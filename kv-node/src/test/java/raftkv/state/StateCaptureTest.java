@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -159,6 +160,7 @@ final class StateCaptureTest {
     assertEveryFlippedByteIsNoticed(small());
   }
 
+  @Tag("long")
   @Test
   void everyFlippedByteOfAStateOfLevel2IsRefusedOrChangesTheHash() {
     TestLog log = small().raised(ModelLimits.withHistory(2_000));

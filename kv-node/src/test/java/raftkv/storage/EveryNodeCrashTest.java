@@ -23,6 +23,7 @@ final class EveryNodeCrashTest {
   private static final CrashSearch.Bounds BOUNDS = CrashSearch.Bounds.asked(12);
 
   /** Crashes before every call of one schedule, and during few of the starts after it. */
+  @Tag("long")
   @Test
   void restoresWhatWasPromisedAfterEveryCrash() {
     assertThat(states(CrashSearch.Bounds.few(), Timing.BETWEEN_WRITES)).isGreaterThan(5_000);

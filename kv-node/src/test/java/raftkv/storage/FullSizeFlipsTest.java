@@ -36,6 +36,7 @@ import raftkv.storage.wal.WalConfig;
  * intact is what was written. It never leads to another state (safety rules 6.1, 8.4). {@link
  * StartDamageTest} flips every byte of small files.
  */
+@Tag("long")
 final class FullSizeFlipsTest {
   private static final long SEED = 20_260_613;
 
@@ -97,12 +98,6 @@ final class FullSizeFlipsTest {
     assertThat(FILES.get(newest)).hasSizeGreaterThan(32 * (64 << 10));
   }
 
-  @Test
-  void everyFlipIsHarmlessOrReportedWithFileAndOffset() {
-    flip(400);
-  }
-
-  @Tag("long")
   @Test
   void thousandsOfFlipsAreHarmlessOrReported() {
     flip(Boolean.getBoolean("exhaustive") ? 10_000 : 3_000);

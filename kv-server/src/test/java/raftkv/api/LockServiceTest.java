@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.boot.RequestLayer;
 import raftkv.errors.Outcome;
@@ -156,6 +157,7 @@ class LockServiceTest {
     assertThat(keys()).isEqualTo(2);
   }
 
+  @Tag("long")
   @Test
   void thousandsOfWaitersShareOneFeedAndAReleaseWakesOne() {
     List<Client> line = joinAll(MAX_KEYS);

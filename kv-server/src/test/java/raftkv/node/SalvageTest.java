@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.FormatLevel;
@@ -131,6 +132,7 @@ final class SalvageTest extends SalvagedNode {
     assertThat(findings()).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void aLostEntryAsksForAReviewOfTheUsers() throws IOException {
     Bytes lost = store("k", 40);
@@ -190,6 +192,7 @@ final class SalvageTest extends SalvagedNode {
     assertThat(restored).isEqualTo(written).containsKeys("k1200", "k1399", "later");
   }
 
+  @Tag("long")
   @Test
   void commandsOfTheNewestLevelApplyAfterTheLevelIsLost() throws IOException {
     node.kill();

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +46,7 @@ class TokenKeyTest extends ValueCluster {
     awaitAgreement();
   }
 
+  @Tag("long")
   @Test
   void theKeyRotatesOnTimeAcrossLeaders() {
     start();
@@ -99,6 +101,7 @@ class TokenKeyTest extends ValueCluster {
     assertThat(leader.machine.auth().tokenKeys()).extracting(TokenKey::secret).contains(SECRET);
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(ints = {0, 5})
   void aBackupHasUsersButNoKeyAndTheRestoredLeaderSetsOne(int largeValues) throws IOException {

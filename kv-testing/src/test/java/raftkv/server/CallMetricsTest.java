@@ -18,6 +18,7 @@ import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -151,6 +152,7 @@ class CallMetricsTest {
     monitoring.awaitMetric("etcd_server_proposals_failed_total 1");
   }
 
+  @Tag("long")
   @Test
   void redirectsKeepTheirStatusButAreNotErrors() throws Exception {
     stop();

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
@@ -320,6 +321,7 @@ class EtcdApiTest {
     }
   }
 
+  @Tag("long")
   @Test
   void theLargestEntriesAreForwardedAndReplicated() {
     TxnRequest largest = transactionOf((4 << 20) - (64 << 10) - 132);

@@ -228,6 +228,7 @@ class HttpApiTest {
         .containsPattern("process_start_time_seconds \\d");
   }
 
+  @Tag("long")
   @Test
   void slowWatcherGetsEachEventAsOneChunkAndDelaysNobody() throws IOException {
     int puts = 8;

@@ -50,7 +50,7 @@ class ExhaustiveSearchTest {
     }
   }
 
-  /** Searches that take seconds each. */
+  /** Searches that take about a second each. */
   static List<Scene> scenes() {
     return List.of(
         new Scene(
@@ -58,13 +58,18 @@ class ExhaustiveSearchTest {
             () -> ExploreScenes.led(FAST),
             NONE.with(READ, 1).with(CAMPAIGN, 1)),
         new Scene(
+            "one voter becomes two",
+            () -> ExploreScenes.ledWithSpares(1, 1),
+            NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)));
+  }
+
+  /** Searches that take seconds each. */
+  static List<Scene> mediumScenes() {
+    return List.of(
+        new Scene(
             "removal in an election",
             () -> ExploreScenes.led(FAST),
             NONE.with(REMOVE, 1).with(CAMPAIGN, 1)),
-        new Scene(
-            "one voter becomes two",
-            () -> ExploreScenes.ledWithSpares(1, 1),
-            NONE.with(ADD, 1).with(CRASH, 1).with(CAMPAIGN, 2)),
         new Scene(
             "read after a follower's commit",
             () -> ExploreScenes.committedByOffer(FAST),
@@ -185,6 +190,13 @@ class ExhaustiveSearchTest {
   @ParameterizedTest
   @MethodSource("scenes")
   void staysSafeInEveryStateThatCanBeReached(Scene scene) {
+    exploreAll(scene);
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @MethodSource("mediumScenes")
+  void staysSafeInEveryStateOfMediumScenes(Scene scene) {
     exploreAll(scene);
   }
 

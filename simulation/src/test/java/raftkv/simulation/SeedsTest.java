@@ -47,6 +47,7 @@ class SeedsTest {
     assertThat(total.of(EventCounts.Kind.VOTER_REMOVED)).isPositive();
   }
 
+  @Tag("long")
   @Test
   void seedsWithUsersPass() throws Exception {
     EventCounts total = run(Scenario.USERS, Long.getLong("sim.seeds", 1));
@@ -75,6 +76,7 @@ class SeedsTest {
   }
 
   /** A cluster stays at an older level until its upgrade is finished. */
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void standardSeedsOfOlderLevelsPass(int level) throws Exception {

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ShrinkerTest {
   /** A run with limits is repeatable, and has fewer faults. */
+  @Tag("long")
   @Test
   void runWithLimitsIsRepeatableAndHasFewerFaults() {
     Configurator.setRootLevel(Level.OFF);

@@ -34,12 +34,12 @@ class ArchiveWeeksTest {
   }
 
   static LongStream few() {
-    return LongStream.rangeClosed(1, 2);
+    return LongStream.of(1);
   }
 
   static LongStream more() {
-    long first = Long.getLong("random.seed", 3);
-    return LongStream.range(first, first + Integer.getInteger("random.runs", 20));
+    long first = Long.getLong("random.seed", 2);
+    return LongStream.range(first, first + Integer.getInteger("random.runs", 21));
   }
 
   @ParameterizedTest

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ProgramTextTest {
   private static final int PROGRAMS = 500;
 
+  @Tag("long")
   @Test
   void everyProgramIsReadAsItWasWritten() {
     for (int seed = 0; seed < PROGRAMS; seed++) {

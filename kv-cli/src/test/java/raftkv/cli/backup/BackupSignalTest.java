@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -53,6 +54,7 @@ class BackupSignalTest {
     assertThat(unfinishedBases()).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void anArchiverThatStopsDoesNotTakeThatForAFailedBase() throws Exception {
     startTransfer("--follow", directory.toString());

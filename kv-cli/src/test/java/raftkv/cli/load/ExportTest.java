@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,7 @@ class ExportTest {
     assertThat(export.out().chars().filter(c -> c < ' ' && c != '\n' && c != '\t')).isEmpty();
   }
 
+  @Tag("long")
   @Test
   void largestValuesAndManyPagesAreWhole() {
     fixture.store("large", KvValue.of("\\\n".repeat(1 << 19)));

@@ -52,6 +52,7 @@ class KeyBrowserTest extends SharedBrowser {
     return pages.stream().flatMap(page -> page.rows().stream()).toList();
   }
 
+  @Tag("long")
   @Test
   void anUnchangedSaveKeepsEveryByteTheTypeAndTheLease() {
     Lifetime lease =
@@ -230,6 +231,7 @@ class KeyBrowserTest extends SharedBrowser {
     assertThat(value("revert/kept")).isEqualTo("newer");
   }
 
+  @Tag("long")
   @Test
   void aLargeFolderIsDeletedInStepsAndOldOrCancelledPreviewsWriteNothing() {
     putAll(300, i -> "steps/" + i);
@@ -324,6 +326,7 @@ class KeyBrowserTest extends SharedBrowser {
     assertThat(visitor.get(next).html).isEqualTo("changed");
   }
 
+  @Tag("long")
   @Test
   void locksAreFoundAmongManyKeysWithTheirQueuesInOrderOfArrival() {
     putAll(3 * LocksPage.LISTED_KEYS, i -> "zoo/" + i);

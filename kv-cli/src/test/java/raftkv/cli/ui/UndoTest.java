@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.cli.common.Futures;
 import raftkv.cli.ui.Visitor.Shown;
@@ -62,6 +63,7 @@ class UndoTest extends SharedBrowser {
     assertThat(value("steps")).isEqualTo("1");
   }
 
+  @Tag("long")
   @Test
   void undoingALargeDeletionKeepsLaterWrites() {
     IntStream.range(0, 200)

@@ -141,6 +141,7 @@ class ValueDiffTest {
     }
   }
 
+  @Tag("long")
   @Test
   void thePreviewOfDifferentValuesAlwaysShowsADifference() {
     int seeds = Boolean.getBoolean("exhaustive") ? 50_000 : 500;

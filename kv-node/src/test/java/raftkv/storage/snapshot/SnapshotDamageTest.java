@@ -49,6 +49,7 @@ final class SnapshotDamageTest {
   }
 
   /** Checksums cover the whole file. */
+  @Tag("long")
   @Test
   void detectsAFlippedBitInEveryByte() {
     for (int at = 0; at < intact.length; at++) {

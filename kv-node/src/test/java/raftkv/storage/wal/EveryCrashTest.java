@@ -63,6 +63,7 @@ final class EveryCrashTest {
   }
 
   /** Tests the search itself: it must find a missing force or repair. */
+  @Tag("long")
   @ParameterizedTest
   @MethodSource("forgotten")
   void noticesWhatIsForgotten(String callBegin) {

@@ -10,6 +10,7 @@ import static raftkv.storage.wal.WalFixture.write;
 
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.StorageFailure;
 import raftkv.raft.DurableState;
@@ -29,6 +30,7 @@ final class FailedForceTest {
    * that is not on the disk. The node acknowledges what it has read, so no later power cut may lose
    * it, whenever the cache drops it.
    */
+  @Tag("long")
   @Test
   void writesAgainWhatAFailedForceLeftInThePageCache() {
     for (int readsToEviction = 0; readsToEviction < 8; readsToEviction++) {

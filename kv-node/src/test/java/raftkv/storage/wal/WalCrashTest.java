@@ -77,6 +77,7 @@ final class WalCrashTest {
   /**
    * Safety rules 6.7 and 6.8: the second recovery must find the log as the first has repaired it.
    */
+  @Tag("long")
   @Test
   void survivesASecondCrashInTheMiddleOfTheRecovery() {
     SplittableRandom random = new SplittableRandom(7);

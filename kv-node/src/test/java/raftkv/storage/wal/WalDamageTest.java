@@ -61,6 +61,7 @@ final class WalDamageTest {
     assertThat(started).isGreaterThan(100);
   }
 
+  @Tag("long")
   @Test
   void detectsEveryShortenedFile() {
     for (String name : intact.keySet()) {

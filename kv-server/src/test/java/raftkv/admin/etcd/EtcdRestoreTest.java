@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.admin.Surroundings;
@@ -108,6 +109,7 @@ final class EtcdRestoreTest {
     assertThat(restore(database, 1, "--no-checksum").code).isEqualTo(ExitCode.CLEAN);
   }
 
+  @Tag("long")
   @Test
   void damagedOrTruncatedFileLeavesNothing() throws IOException {
     byte[] intact = saved("history");

@@ -247,6 +247,7 @@ final class EtcdSnapshotTest {
   }
 
   /** Without a checksum, damage may go unnoticed, but it never crashes or hangs the parser. */
+  @Tag("long")
   @Test
   void randomDamageIsRejectedOrGivesAValidState() throws IOException {
     byte[] intact = saved("history");

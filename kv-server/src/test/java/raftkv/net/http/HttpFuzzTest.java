@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.fuzz.Fuzzer;
 
@@ -52,6 +53,7 @@ class HttpFuzzTest {
   private final Fuzzer fuzzer = new Fuzzer(WORDS);
 
   /** A proxy and this node must agree on a request, however the network has cut it. */
+  @Tag("long")
   @Test
   void damagedRequestHasOneOutcomeHoweverItIsSplit() {
     Set<String> outcomes =

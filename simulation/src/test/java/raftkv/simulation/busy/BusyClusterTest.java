@@ -50,6 +50,7 @@ class BusyClusterTest {
     return cluster;
   }
 
+  @Tag("long")
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void overloadedClusterKeepsItsLeader(long seed) {
@@ -57,6 +58,7 @@ class BusyClusterTest {
   }
 
   /** The baseline for the other tests: the same machines with fixed election timeouts. */
+  @Tag("long")
   @Test
   void withFixedTimeoutsTheLeaderChangesOften() {
     assertThat(leaderChanges(busy(1, false), 10)).isGreaterThan(12);

@@ -2,6 +2,7 @@ package raftkv.simulation.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.simulation.election.ElectionSetting.Style;
 
@@ -28,6 +29,7 @@ class ElectionTrialTest {
     assertThat(paper(150, 300).at(0)).isGreaterThan(75);
   }
 
+  @Tag("long")
   @Test
   void withoutRandomnessSplitVotesRepeat() {
     assertThat(paper(150, 150).at(50)).isGreaterThan(3 * paper(150, 300).at(50));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.core.config.Configurator;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -16,8 +17,15 @@ class UpgradeCheckTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
+  @ValueSource(longs = {1, 2})
   void levelRisesWhenAllProgramsKnowIt(long seed) {
     assertThat(UpgradeCheck.run(seed)).isNull();
+  }
+
+  @Tag("long")
+  @ParameterizedTest
+  @ValueSource(longs = {3, 4, 5, 6, 7, 8, 9, 10})
+  void levelRisesInMoreSeeds(long seed) {
+    levelRisesWhenAllProgramsKnowIt(seed);
   }
 }
