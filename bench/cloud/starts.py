@@ -1,4 +1,4 @@
-"""Cases that follow new clusters from their first request. All have three zones, mutual TLS and a client on each node."""
+"""Cases that follow new clusters from their first request, with mutual TLS and a client on each node."""
 
 import contextlib
 import signal

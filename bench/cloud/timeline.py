@@ -91,7 +91,7 @@ def panel(title: str, calls: list[Call]) -> list[str]:
 def chart(runs: dict[str, list[Call]]) -> str:
     height = PANEL * len(runs)
     lines = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="13">',
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" style="font: 13px sans-serif">',
         f'<rect width="{WIDTH}" height="{height}" fill="#fff"/>',
     ]
     for row, (label, calls) in enumerate(runs.items()):

@@ -18,16 +18,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import raftkv.client.ClientConfig;
-import raftkv.client.KvClient;
-import raftkv.client.TlsConfig;
-import raftkv.client.Watch;
-import raftkv.client.WatchOptions;
-import raftkv.client.KeyRange;
 import raftkv.client.Compare;
+import raftkv.client.KeyRange;
+import raftkv.client.KvClient;
 import raftkv.client.PageRequest;
 import raftkv.client.ReadMode;
+import raftkv.client.TlsConfig;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
+import raftkv.client.Watch;
+import raftkv.client.WatchOptions;
 import raftkv.proto.etcd.Compare.CompareTarget;
 import raftkv.proto.etcd.DeleteRangeRequest;
 import raftkv.proto.etcd.KVGrpc;
@@ -151,7 +151,10 @@ final class Training {
   /** A put that depends on the key's last change, and otherwise a get. */
   private static TxnRequest update(PutRequest.Builder put, long revision) {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    txn.addCompareBuilder().setKey(put.getKey()).setTarget(CompareTarget.MOD).setModRevision(revision);
+    txn.addCompareBuilder()
+        .setKey(put.getKey())
+        .setTarget(CompareTarget.MOD)
+        .setModRevision(revision);
     txn.addSuccessBuilder().setRequestPut(put);
     txn.addFailureBuilder().getRequestRangeBuilder().setKey(put.getKey());
     return txn.build();

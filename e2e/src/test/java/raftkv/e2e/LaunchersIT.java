@@ -235,7 +235,8 @@ class LaunchersIT {
     Path jar = Files.createDirectory(home.resolve("lib")).resolve("raftkv.jar");
     FileTime packaged = FileTime.fromMillis(1_000_000_000_000L);
     Files.setLastModifiedTime(Files.writeString(jar, "version 1"), packaged);
-    String name = "home=$0; . \"$0/bin/find-java.sh\"; find_java; find_jar x; name_cache; echo $cache";
+    String name =
+        "home=$0; . \"$0/bin/find-java.sh\"; find_java; find_jar x; name_cache; echo $cache";
     Program named = run(Map.of("JAVA_HOME", telling.toString()), "sh", "-c", name, home.toString());
     String option = "-XX:AOTCache=" + Files.createFile(Path.of(named.out().strip()));
 
@@ -258,7 +259,8 @@ class LaunchersIT {
     Path job = directory.resolve("job");
     Files.createDirectories(home.resolve("kv-cli/target"));
     Path launcher = fakeCluster(home, 0);
-    Files.writeString(home.resolve("bin/make-archives"), "#!/bin/sh\necho $$ >job\nexec sleep 600\n");
+    Files.writeString(
+        home.resolve("bin/make-archives"), "#!/bin/sh\necho $$ >job\nexec sleep 600\n");
     Process cluster = start(launcher, output);
     try {
       awaitWords(output, "Ctrl-C stops them all");
@@ -267,7 +269,9 @@ class LaunchersIT {
       cluster.destroy();
     }
     long id = Long.parseLong(Files.readString(job).strip());
-    await().atMost(LIMIT).until(() -> ProcessHandle.of(id).flatMap(it -> it.info().command()).isEmpty());
+    await()
+        .atMost(LIMIT)
+        .until(() -> ProcessHandle.of(id).flatMap(it -> it.info().command()).isEmpty());
   }
 
   /**

@@ -31,9 +31,9 @@ import raftkv.state.model.RaiseLevel;
 import raftkv.storage.snapshot.BackupBytes;
 
 /**
- * For {@code e2e/large-restore}: writes a copy of an archive that took every file, after days of one
- * write a second. It encodes the segments itself, because the archiver's two fsyncs for each would
- * take hours.
+ * For {@code e2e/large-restore}: writes a copy of an archive that took every file, after days of
+ * one write a second. It encodes the segments itself, because the archiver's two fsyncs for each
+ * would take hours.
  */
 final class AgedCopy {
   private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");

@@ -132,6 +132,7 @@ class HeapReleaseTest {
     collections += newCollections;
     allocatedMib += loadMib;
     return release.check(
-        new HeapRelease.Sample(collections, allocatedMib << 20, committedMib << 20, usedMib << 20, stateMib << 20));
+        new HeapRelease.Sample(
+            collections, allocatedMib << 20, committedMib << 20, usedMib << 20, stateMib << 20));
   }
 }
