@@ -12,7 +12,8 @@
   <properties>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
-    <test.forks.long>3</test.forks.long>
+    <!-- Many of these tests wait, and only e2e is left to build. -->
+    <test.forks>3</test.forks>
     <!-- Class archives take longer to make than they save the default tests. Two profiles need them. -->
     <exec.skip>true</exec.skip>
   </properties>
