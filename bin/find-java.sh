@@ -110,7 +110,7 @@ find_archive() {
 # Sets cache to the name of the node's AOT cache for this jar and this build of Java (ADR 41). Java compares only the
 # jar's size and time stamp, and all packages have the same time stamp. So the name also has the jar's checksum.
 name_cache() {
-  checksum=$(cksum <"$jar")
+  checksum=$(md5sum <"$jar") || return
   cache=${jar%.jar}-$java_build-${checksum%% *}-$(date -r "$jar" +%s).aot
 }
 
@@ -122,8 +122,7 @@ find_cache() {
     *-Xshare:* | *SharedArchiveFile=* | *ClassList* | *ArchiveClassesAtExit=* | *-XX:AOT*) return ;;
   esac
   set -- "${jar%.jar}-$java_build"-*.aot
-  if [ -e "$1" ]; then name_cache; fi
-  [ -r "$cache" ] || cache=
+  [ -e "$1" ] && name_cache 2>/dev/null && [ -r "$cache" ] || cache=
 }
 
 # Whether this file descriptor leads to systemd's journal. The variable alone may be inherited from a service.
