@@ -156,6 +156,8 @@ final class HeapRelease {
     Collector(GarbageCollectorMXBean young, LongSupplier stateBytes) {
       this.young = young;
       this.stateBytes = stateBytes;
+      // The main thread has done most of the start, and ends before the first check.
+      addAllocations();
     }
 
     String get(String option) {
