@@ -114,12 +114,16 @@ name_cache() {
   cache=${jar%.jar}-$java_build-${checksum%% *}-$(date -r "$jar" +%s).aot
 }
 
-# Sets cache to the AOT cache that dist/make-cache made for this jar, or to nothing. Java does not start if it gets
-# both a cache and an option for class archives.
+# Sets cache to the AOT cache that dist/make-cache made for this jar, or to nothing. Clears archive if the user's
+# options rule that out.
 find_cache() {
   cache=
   case "${KV_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
-    *-Xshare:* | *SharedArchiveFile=* | *ClassList* | *ArchiveClassesAtExit=* | *-XX:AOT*) return ;;
+    # Java does not start with options for both a cache and a class archive. A file of options may have either.
+    *-XX:AOT*) archive= && return ;;
+    *-Xshare:* | *SharedArchiveFile=* | *ClassList* | *ArchiveClassesAtExit=* | *@* | *OptionsFile=* | *-XX:Flags=*) return ;;
+    # With these, Java would reject the cache, and then lack the archive too.
+    *--add-* | *--patch-module* | *agent* | *FlightRecord* | *ZGC*) return ;;
   esac
   set -- "${jar%.jar}-$java_build"-*.aot
   [ -e "$1" ] && name_cache 2>/dev/null && [ -r "$cache" ] || cache=

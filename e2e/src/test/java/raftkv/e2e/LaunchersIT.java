@@ -244,9 +244,12 @@ class LaunchersIT {
     assertThat(launched(launcher, Map.of(), "--id=1").out()).contains(option);
     assertThat(launched(launcher, Map.of(), "verify").out()).doesNotContain(option);
     for (String variable : List.of("KV_JAVA_OPTS", "JAVA_TOOL_OPTIONS")) {
-      assertThat(launched(launcher, Map.of(variable, "-Xshare:off"), "--id=1").out())
-          .doesNotContain(option);
+      for (String own : List.of("-Xshare:off", "@file", "-XX:StartFlightRecording")) {
+        assertThat(launched(launcher, Map.of(variable, own), "--id=1").out())
+            .doesNotContain(option);
+      }
     }
+    assertThat(launched(launcher, Map.of("KV_HEAP", "32g"), "--id=1").out()).doesNotContain(option);
     Files.setLastModifiedTime(jar, FileTime.fromMillis(2_000_000_000_000L));
     assertThat(launched(launcher, Map.of(), "--id=1").out()).doesNotContain("AOTCache");
     Files.setLastModifiedTime(Files.writeString(jar, "version 2"), packaged);
