@@ -62,7 +62,7 @@ record DryRun(Invocation call, RestoreRequest.Options options) {
     Set<String> accepted = new HashSet<>();
   }
 
-  /** Also if another option takes it for its missing value, which must not start a restore. */
+  /** True even where the flag is parsed as another option's value, so that no restore starts. */
   static boolean isAsked(List<String> arguments) {
     return arguments.subList(0, endOfOptions(arguments)).contains(OPTION);
   }
