@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import raftkv.node.contract.NodeStatus;
 import raftkv.raft.NodeId;
 import raftkv.simulation.client.BackupDownload;
@@ -48,6 +49,12 @@ final class RecoveryPromise {
 
   /** The newest snapshot and the one before it (docs/internals/budgets.md). */
   private static final long KEPT_SNAPSHOTS = 2;
+
+  /**
+   * The older snapshot stays, with the log since then: twice its size, and more on a member whose
+   * turn comes late. After a large delete, that exceeds what the remaining data explains.
+   */
+  private static final long RETAINED_PER_SNAPSHOT_BYTE = 4;
 
   private static final double PACKED_FACTOR = 1.15;
 
@@ -150,9 +157,12 @@ final class RecoveryPromise {
 
   /** Simulated snapshots are so small that hundreds of them fit into {@link #allowedBytes}. */
   private static long snapshots(SimNode node) {
+    return snapshotNames(node).count();
+  }
+
+  private static Stream<String> snapshotNames(SimNode node) {
     return node.disk().names().stream()
-        .filter(name -> name.startsWith(DataDirectory.SNAPSHOT_PREFIX))
-        .count();
+        .filter(name -> name.startsWith(DataDirectory.SNAPSHOT_PREFIX));
   }
 
   private long allowedBytes(SimNode node) {
@@ -163,7 +173,10 @@ final class RecoveryPromise {
       return slack;
     }
     KvStateMachine state = node.machine();
-    return 2 * liveValueBytes(state) + 8 * state.heapBytes() + slack;
+    long largestSnapshot = snapshotNames(node).mapToLong(node.disk()::usedBytes).max().orElse(0);
+    long checkpointsAndLog =
+        Math.max(8 * state.heapBytes(), RETAINED_PER_SNAPSHOT_BYTE * largestSnapshot);
+    return 2 * liveValueBytes(state) + checkpointsAndLog + slack;
   }
 
   private void expectData(SimNode node) {
