@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.client.BackupDownload;
@@ -75,6 +76,8 @@ final class RecoveryEpisodes {
       playIncident(oneIn(2) ? this::fillAndDeleteOneByOne : damage::damageValueInLog, true);
     } else if (!operator.hasRestored() && oneIn(2)) {
       playIncident(this::fillAndDeleteInBatches, true);
+    } else if (!operator.hasRestored()) {
+      playIncident(this::fillHalfAndDeleteHalf, true);
     }
   }
 
@@ -214,6 +217,27 @@ final class RecoveryEpisodes {
     return Harm.NONE;
   }
 
+  /** The disk never gets full and no checkpoint is due, so nodes must pack on their own. */
+  private Harm fillHalfAndDeleteHalf() {
+    episode(EventCounts.Kind.FILLED, "fills half of the smallest disk, and deletes half of that");
+    operator.deleteKeys(List.of("data/"));
+    long segments = smallestDisk().disk().capacityBytes() / segmentBytes;
+    addKeys(2 << 10, (int) Math.min(segments, FILLED_SEGMENTS) / 2);
+    world.nodes().forEach(world::askForSnapshot);
+    world.runFor(Timeline.SECOND);
+    operator.deleteKeys(
+        IntStream.range(0, Operator.PREFIXES / 2).mapToObj(Operator::prefix).toList());
+    compactHistory();
+    new RecoveryPromise(world, random).expectPackedValues();
+    // This may have deleted less than the manual asks for when a disk is full.
+    operator.beginIncident();
+    return Harm.NONE;
+  }
+
+  private void compactHistory() {
+    load.write(new Compact(null, world.checker().committed().reference().newestChange()));
+  }
+
   private void addKeys(int valueBytes, int segments) {
     load.write(
         segments * segmentBytes / valueBytes,
@@ -265,7 +289,7 @@ final class RecoveryEpisodes {
       if (!load.overwrite(HOT_KEY, segmentBytes / 16, segmentBytes)) {
         return;
       }
-      load.write(new Compact(null, world.checker().committed().reference().newestChange()));
+      compactHistory();
       world.nodes().forEach(world::askForSnapshot);
       world.runFor(100 * Timeline.MILLI);
     }

@@ -25,6 +25,7 @@ import raftkv.simulation.node.PortObserver;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.Trace;
 import raftkv.simulation.trace.TraceEvent;
+import raftkv.state.model.OnlineLimits;
 
 /** Passes all observed events to the checkers and to the trace. */
 public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
@@ -355,10 +356,11 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   }
 
   @Override
-  public void applied(NodeId node, LogEntry entry, Bytes answer, StateHash hash) {
+  public void applied(
+      NodeId node, LogEntry entry, Bytes answer, StateHash hash, OnlineLimits limits) {
     trace.add(TraceEvent.APPLIED, node.value(), entry.index(), entry.term(), hash.low());
     commits.applied(entry.index());
-    committed.applied(node, entry, answer, hash, timeline.nowNanos());
+    committed.applied(node, entry, answer, hash, limits, timeline.nowNanos());
   }
 
   @Override

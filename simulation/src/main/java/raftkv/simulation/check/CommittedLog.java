@@ -15,6 +15,7 @@ import raftkv.simulation.findings.Violations;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
+import raftkv.state.model.OnlineLimits;
 
 /**
  * The entries that were applied. Checks State Machine Safety: at each index, all nodes apply the
@@ -131,7 +132,13 @@ public final class CommittedLog {
     }
   }
 
-  void applied(NodeId node, LogEntry entry, Bytes answer, StateHash hash, long nowNanos) {
+  void applied(
+      NodeId node,
+      LogEntry entry,
+      Bytes answer,
+      StateHash hash,
+      OnlineLimits limits,
+      long nowNanos) {
     if (entry.index() != applied[node.value()] + 1) {
       throw violations.violated(
           CHECKER, "node " + node + " applies " + entry + " behind " + applied[node.value()]);
@@ -154,6 +161,7 @@ public final class CommittedLog {
       if (entry.kind() == EntryKind.CONFIG) {
         reference.configured(configurations.committed().latest().addresses().keySet());
       }
+      reference.checkLimits(entry, limits);
       return;
     }
     boolean same =

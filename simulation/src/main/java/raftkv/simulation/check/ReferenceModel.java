@@ -20,6 +20,7 @@ import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
+import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RangeResult;
 import raftkv.state.model.Rejection;
@@ -111,6 +112,15 @@ public final class ReferenceModel {
     }
     oldest.add(state.oldest());
     leases.add(state.leaseCount());
+  }
+
+  /** A wrong limit seldom changes a result before an operator sets it again. */
+  void checkLimits(LogEntry entry, OnlineLimits actual) {
+    OnlineLimits expected = state.onlineLimits();
+    if (!actual.equals(expected)) {
+      throw violations.violated(
+          CHECKER, "after " + entry + " the limits are " + actual + " instead of " + expected);
+    }
   }
 
   private static boolean isWithheld(Txn txn, Txn.Done done) {

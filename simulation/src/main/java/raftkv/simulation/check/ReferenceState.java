@@ -681,6 +681,10 @@ final class ReferenceState {
             : ENTRY_BYTES + before.key().length() + before.value().bytes().length());
   }
 
+  OnlineLimits onlineLimits() {
+    return limits == null ? OnlineLimits.NONE : limits.online();
+  }
+
   private ModelLimits modelLimits() {
     if (limits == null) {
       throw new IllegalStateException("the state has level 1");

@@ -85,7 +85,7 @@ final class ObservedStateMachine implements StateMachine {
       values.applyPaused(CommandCodec.decode(entry.body()));
       throw paused;
     }
-    observer.applied(node, entry, answer, machine.hash());
+    observer.applied(node, entry, answer, machine.hash(), machine.onlineLimits());
     return answer;
   }
 

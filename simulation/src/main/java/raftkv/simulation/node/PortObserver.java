@@ -8,6 +8,7 @@ import raftkv.raft.DurableState;
 import raftkv.raft.LogEntry;
 import raftkv.raft.NodeId;
 import raftkv.raft.Write;
+import raftkv.state.model.OnlineLimits;
 
 /** Receives the calls to the ports of all nodes. */
 public interface PortObserver {
@@ -83,6 +84,6 @@ public interface PortObserver {
   /** The state of a snapshot at that index replaced the node's state. */
   void restored(NodeId node, long index, StateHash hash);
 
-  /** An entry was applied, with the given answer and the state hash after it. */
-  void applied(NodeId node, LogEntry entry, Bytes answer, StateHash hash);
+  /** An entry was applied, with the given answer, and the state hash and limits after it. */
+  void applied(NodeId node, LogEntry entry, Bytes answer, StateHash hash, OnlineLimits limits);
 }
