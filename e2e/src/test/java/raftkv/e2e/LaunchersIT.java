@@ -364,10 +364,11 @@ class LaunchersIT {
     assertThat(help.err()).isEmpty();
   }
 
-  @Test
-  void clusterKeepsRunningIfItsStatusNeedsALogin() throws IOException {
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
+  void clusterKeepsRunningIfItsStatusTimesOutOrNeedsALogin(int exitCode) throws IOException {
     Path output = directory.resolve("output");
-    Process cluster = startFakeCluster(directory.resolve("home"), output, 5);
+    Process cluster = startFakeCluster(directory.resolve("home"), output, exitCode);
     try {
       awaitWords(output, "Ctrl-C stops them all");
       assertThat(output).content().contains("Status page: http://localhost:19001\n");

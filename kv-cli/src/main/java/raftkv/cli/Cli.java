@@ -173,7 +173,7 @@ public final class Cli {
     CommandLine.Model.CommandSpec command = mistake.getCommandLine().getCommandSpec();
     String sentence = ArgumentErrors.describe(mistake, args);
     terminal.message("kv-cli: " + Excerpt.of(sentence));
-    boolean isMistypedOption = sentence.startsWith("unknown option '--") && sentence.endsWith("?");
+    boolean isMistypedOption = sentence.matches("unknown option '(--.*|-[a-z])', did you mean .*");
     if (sentence.startsWith("unknown option") && !isMistypedOption && command.parent() != null) {
       terminal.message("  Put '--' before a value that starts with '-'.");
     }

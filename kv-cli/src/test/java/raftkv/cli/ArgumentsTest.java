@@ -204,6 +204,7 @@ class ArgumentsTest {
     "watch k --rev 5,              --from",
     "list --keys-only,             --keys",
     "status --write-out=json,      --output",
+    "get k -w json,                --output",
     "--cacert ca.crt get k,        --tls-ca",
     "get k --command-timeout=1s,   --timeout",
     "list --limt=3,                --limit",

@@ -106,6 +106,9 @@ public final class CommandTree {
   /** Returns the only path among a tool's arguments that are not known options. */
   public static String onePath(List<String> arguments, CommandLine tool) {
     for (String argument : arguments) {
+      check(
+          !argument.matches("--data-dir(=.*)?"),
+          unexpected(argument, tool) + "; give the path without it");
       check(!argument.startsWith("--"), unexpected(argument, tool));
     }
     String label = tool.getCommandSpec().positionalParameters().get(0).paramLabel();

@@ -2,8 +2,8 @@ package raftkv.server;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.Locale;
+import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.ports.Disk;
@@ -27,7 +27,7 @@ final class DiskProbe {
   /** Writes to a file of its own and deletes it. A disk that cannot do that is only reported. */
   static void run(Disk disk) {
     try {
-      double millis = medianNanos(disk) / 1e6;
+      double millis = fastestNanos(disk, MachineClock::nanos) / 1e6;
       String text = String.format(Locale.ROOT, "%.2f ms", millis);
       if (millis > SLOW_MILLIS) {
         LOG.warn(
@@ -42,21 +42,21 @@ final class DiskProbe {
     }
   }
 
-  private static long medianNanos(Disk disk) throws IOException {
-    long[] nanos = new long[WRITES];
+  /** While processes start, most samples may include a wait for a CPU. */
+  static long fastestNanos(Disk disk, LongSupplier clock) throws IOException {
+    long fastest = Long.MAX_VALUE;
     try (DiskFile file = disk.exists(FILE) ? disk.open(FILE) : disk.create(FILE)) {
       for (int i = 0; i < WRITES; i++) {
-        long begun = MachineClock.nanos();
+        long begun = clock.getAsLong();
         file.write(new ByteBuffer[] {ByteBuffer.allocate(BYTES)}, 0);
         file.force();
-        nanos[i] = MachineClock.nanos() - begun;
+        fastest = Math.min(fastest, clock.getAsLong() - begun);
       }
     } finally {
       if (disk.exists(FILE)) {
         disk.delete(FILE);
       }
     }
-    Arrays.sort(nanos);
-    return nanos[WRITES / 2];
+    return fastest;
   }
 }

@@ -198,6 +198,7 @@ final class ToolsTest {
     refused(ExitCode.USAGE, "a path is required (see kv-server wal-dump --help)", "wal-dump");
     refused(ExitCode.USAGE, "unexpected argument 'b'", "verify", "a", "b");
     refused(ExitCode.USAGE, "unknown option '--all'", "snapshot-dump", "--all");
+    refused(ExitCode.USAGE, "give the path without it", "verify", "--data-dir", "a");
     refused(ExitCode.USAGE, "did you mean --replay?", "verify", "a", "--reply");
     refused(ExitCode.UNAVAILABLE, "verify does not exist", "verify", "verify");
   }

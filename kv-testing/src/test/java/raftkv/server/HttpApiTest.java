@@ -131,6 +131,7 @@ class HttpApiTest {
           POST /livez                       |                 | 405 | use GET
           GET /v1/get?key=a                 |                 | 405 | use POST with the arguments in a JSON body
           POST /v1/get?key=a                |                 | 400 | in a JSON body
+          POST /v1/get                      | key=a           | 400 | expected an object, such as
           GET /v1/kv/a                      |                 | 404 | /v1/get
           OPTIONS /                         |                 | 200 | ''
           OPTIONS *                         |                 | 200 | ''

@@ -82,7 +82,7 @@ final class RequestParser {
   /** Finds where an object ends, because a strict {@link JsonReader} reads only one. */
   private static void skipObject(CharBuffer text) throws MalformedRequest {
     if (text.get() != '{') {
-      throw new MalformedRequest("malformed JSON: expected an object");
+      throw new MalformedRequest("malformed JSON: expected an object, such as {\"key\":\"a\"}");
     }
     char[] chars = text.array();
     int end = text.limit();
