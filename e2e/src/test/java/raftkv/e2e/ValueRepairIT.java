@@ -26,7 +26,10 @@ import raftkv.e2e.cluster.NodeProcess;
 @Tag("long")
 class ValueRepairIT {
   private static final int VALUES = 60;
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  /** Otherwise reads find the damage. The scrub begins only a minute after the start. */
+  private static final boolean WAITS_FOR_SCRUB = Boolean.getBoolean("exhaustive");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -49,6 +52,9 @@ class ValueRepairIT {
       cluster.node(2).kill();
       Files.delete(deleted);
       cluster.node(2).start();
+      if (!WAITS_FOR_SCRUB) {
+        cluster.without(cluster.node(3)).forEach(ValueRepairIT::assertServesAllValues);
+      }
 
       for (NodeProcess node : cluster.without(cluster.node(3))) {
         await("repair of " + node).atMost(TIMEOUT).until(() -> hasStoredRepairs(node));

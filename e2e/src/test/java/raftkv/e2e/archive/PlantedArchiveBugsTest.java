@@ -21,6 +21,7 @@ import raftkv.e2e.cluster.Installation;
 
 /** Compiles the product with one mistake at a time, and requires that {@link Weeks} finds it. */
 @Tag("long")
+@Tag("release")
 class PlantedArchiveBugsTest {
   private static final int MAX_SEEDS = 20;
   private static final String BACKUP = "kv-cli/src/main/java/raftkv/cli/backup/";

@@ -101,7 +101,10 @@ class PlantedBugsTest {
     assertThat(PlantedBugs.run(root, "misspelled")).isEqualTo(2);
   }
 
-  /** Creates a source tree whose only bug changes a class that the product does not use. */
+  /**
+   * Creates a source tree whose only bug changes a class that the product does not use. Seeds of
+   * the recovery scenario are the shortest.
+   */
   private static void plantHarmlessBug(Path root, String line) throws IOException {
     Files.writeString(root.resolve("Unused.java"), "class Unused { int before; }");
     Files.writeString(
@@ -109,6 +112,7 @@ class PlantedBugsTest {
         """
         %s
         rule: none
+        recovery: true
         A field has another name.
         file: Unused.java
         <<<<
