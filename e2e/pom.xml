@@ -11,7 +11,7 @@
 
   <properties>
     <!-- Each fork runs a cluster of processes. -->
-    <test.forks>2</test.forks>
+    <test.forks.long>2</test.forks.long>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
   </properties>
 

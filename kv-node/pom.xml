@@ -11,7 +11,7 @@
 
   <properties>
     <!-- These tests never wait, so more JVMs would only add warm-up time. -->
-    <test.forks>2</test.forks>
+    <test.forks.long>2</test.forks.long>
   </properties>
 
   <dependencies>

@@ -11,8 +11,6 @@
 
   <properties>
     <main.class>raftkv.server.Main</main.class>
-    <!-- Every module that is not built yet waits for this one, so it may use both cores. -->
-    <test.forks.default>2</test.forks.default>
   </properties>
 
   <dependencies>

@@ -9,11 +9,6 @@
   <artifactId>kv-testing</artifactId>
   <description>A real cluster inside a test's JVM, with a JUnit extension</description>
 
-  <properties>
-    <!-- Many of these tests wait, and the remaining modules wait for this one. -->
-    <test.forks.default>3</test.forks.default>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>raftkv</groupId>
