@@ -26,10 +26,11 @@ import raftkv.e2e.cluster.NodeProcess;
 @Tag("long")
 class ValueRepairIT {
   private static final int VALUES = 60;
-  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   /** Otherwise reads find the damage. The scrub begins only a minute after the start. */
   private static final boolean WAITS_FOR_SCRUB = Boolean.getBoolean("exhaustive");
+
+  private static final Duration TIMEOUT = Duration.ofMinutes(WAITS_FOR_SCRUB ? 2 : 1);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;

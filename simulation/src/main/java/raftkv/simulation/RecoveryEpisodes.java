@@ -217,7 +217,7 @@ final class RecoveryEpisodes {
     return Harm.NONE;
   }
 
-  /** The disk never gets full and no checkpoint is due, so nodes must pack on their own. */
+  /** No write follows the deletes, so no checkpoint is due, and nodes must pack on their own. */
   private Harm fillHalfAndDeleteHalf() {
     episode(EventCounts.Kind.FILLED, "fills half of the smallest disk, and deletes half of that");
     operator.deleteKeys(List.of("data/"));
