@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
@@ -293,14 +295,17 @@ class OddInputTest {
     assertThat(stored()).containsEntry("k", "1");
   }
 
-  @Test
-  void aNewPasswordFromStdinIsTheNextLineOfTheScript() {
-    String script = "user add bob --new-password-file /dev/stdin\nsecret123\n\nput k 1\n";
+  @ParameterizedTest
+  @CsvSource({"ann, -", "bob, /dev/stdin"})
+  void aNewPasswordFromStdinIsTheNextLineOfTheScript(String user, String file) {
+    assumeFalse(OS.WINDOWS.isCurrentOs() && file.startsWith("/dev/"), "Windows has no /dev");
+    String script =
+        "user add " + user + " --new-password-file " + file + "\nsecret123\n\nput k 1\n";
 
     Call call = call("shell", script.getBytes(UTF_8));
 
     assertThat(call.code()).as(call.err()).isZero();
-    assertThat(call.out()).contains("added user bob");
+    assertThat(call.out()).contains("added user " + user);
     assertThat(stored()).containsEntry("k", "1");
   }
 

@@ -164,7 +164,8 @@ class FailureReporterTest {
   void missingAnswerIsReportedInPlainWords() {
     fixture.cluster().node(1).hang();
 
-    Call write = fixture.timeOutAfter("OUTCOME UNKNOWN", 1, "put k v --client-id me --seq 1");
+    Call write =
+        fixture.timeOutAfter("waiting for a response", 1, "put k v --client-id me --seq 1");
     Call read = fixture.timeOutAfter("waiting for a response", 1, "get k");
 
     assertThat(write.code()).isEqualTo(ExitCode.UNKNOWN);
