@@ -132,7 +132,7 @@ class FailureReporterTest {
     try {
       String port = Integer.toString(page.getAddress().getPort());
 
-      Call get = fixture.call(Map.of(), "get", "k", "--endpoints", port, "--timeout", "1s");
+      Call get = fixture.timeOutAfter("is a web server", "get k --endpoints " + port);
 
       assertThat(get.code()).isEqualTo(ExitCode.UNAVAILABLE);
       assertThat(get.err()).contains("Hint: localhost:" + port + " is a web server", "--port");
