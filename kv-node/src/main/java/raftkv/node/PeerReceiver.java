@@ -67,6 +67,7 @@ final class PeerReceiver implements Transport.Receiver {
   @Override
   public void linkEstablished(NodeId peer) {
     tokens.onLinkEstablished(peer);
+    leases.onLinkEstablished(peer);
     snapshots.deletes.sendTo(peer);
     inbox.wake();
   }

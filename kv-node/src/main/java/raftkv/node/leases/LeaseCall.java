@@ -16,6 +16,9 @@ final class LeaseCall extends PendingRequest<LeaseTime> {
   /** When it was last sent to the leader. */
   long sentNanos;
 
+  /** How long after that it is sent again. */
+  long pauseNanos;
+
   /** Whether it waits for the leader or for a log entry, and not for a read. */
   boolean isWaiting;
 

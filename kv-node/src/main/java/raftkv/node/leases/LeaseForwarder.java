@@ -16,11 +16,14 @@ import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
 
 /**
- * Sends lease requests to the leader, a window at a time, and repeats them until it responds. Owned
- * by the loop.
+ * Sends lease requests to the leader, a window at a time, and repeats them until it responds. The
+ * repeats back off, or they would keep a slow leader slow. Owned by the loop.
  */
 final class LeaseForwarder {
-  private static final long RESEND_NANOS = 100_000_000L;
+  /** The first repeat is early, because a new leader ignores requests until its clock runs. */
+  private static final long FIRST_PAUSE_NANOS = 100_000_000L;
+
+  private static final long MAX_PAUSE_NANOS = 1_000_000_000L;
   private static final long RUN_BITS = 0x7fff_ffff_fff0_0000L;
   private static final int WINDOW = 1_024;
 
@@ -40,6 +43,9 @@ final class LeaseForwarder {
   private long lastNumber;
 
   private boolean resendScheduled;
+
+  /** The term whose leader has got the requests in flight; 0 if they have to be sent again. */
+  private long sentInTerm;
 
   LeaseForwarder(NodeContext context, NodePorts ports, LongSupplier random) {
     this.context = context;
@@ -67,8 +73,21 @@ final class LeaseForwarder {
     return all;
   }
 
+  /** What was sent on an earlier link may be lost. */
+  void onLinkEstablished(NodeId peer) {
+    if (peer.equals(context.raft.leader())) {
+      sentInTerm = 0;
+    }
+  }
+
   /** Fills the window. Called once a turn. */
   void flush() {
+    if (context.raft.leader() == null) {
+      sentInTerm = 0;
+    } else if (sentInTerm != context.raft.term()) {
+      sentInTerm = context.raft.term();
+      inFlight.values().forEach(call -> send(call, FIRST_PAUSE_NANOS));
+    }
     while (!queued.isEmpty() && inFlight.size() < window()) {
       LeaseCall call = queued.iterator().next();
       queued.remove(call);
@@ -77,11 +96,11 @@ final class LeaseForwarder {
       }
       call.number = ++lastNumber;
       inFlight.put(call.number, call);
-      send(call);
+      send(call, FIRST_PAUSE_NANOS);
     }
     if (!inFlight.isEmpty() && !resendScheduled) {
       resendScheduled = true;
-      context.deadlines.at(context.now() + RESEND_NANOS, this::resend);
+      context.deadlines.at(context.now() + FIRST_PAUSE_NANOS, this::resend);
     }
   }
 
@@ -93,13 +112,14 @@ final class LeaseForwarder {
   private void resend() {
     resendScheduled = false;
     for (LeaseCall call : inFlight.values()) {
-      if (context.now() - call.sentNanos >= RESEND_NANOS) {
-        send(call);
+      if (context.now() - call.sentNanos >= call.pauseNanos) {
+        send(call, Math.min(2 * call.pauseNanos, MAX_PAUSE_NANOS));
       }
     }
   }
 
-  private void send(LeaseCall call) {
+  private void send(LeaseCall call, long pauseNanos) {
+    call.pauseNanos = pauseNanos;
     call.sentNanos = context.now();
     NodeId leader = context.raft.leader();
     if (leader != null && !leader.equals(context.self())) {

@@ -187,6 +187,11 @@ public final class LeaseRouter {
     }
   }
 
+  /** Called when this node's link to a peer is new. */
+  public void onLinkEstablished(NodeId peer) {
+    forwarder.onLinkEstablished(peer);
+  }
+
   /** Routes all waiting requests again, with the clock of a new term or with none. */
   void use(@Nullable LeaseClock current) {
     clock = current;

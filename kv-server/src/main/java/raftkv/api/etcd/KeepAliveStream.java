@@ -10,11 +10,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.GuardedCall;
 import raftkv.errors.Refusal;
-import raftkv.node.contract.LeaseRequest;
-import raftkv.node.contract.RequestDeadline;
+import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.proto.etcd.LeaseKeepAliveRequest;
 import raftkv.proto.etcd.LeaseKeepAliveResponse;
 import raftkv.service.Allowance;
+import raftkv.service.LeaseRenewals;
 import raftkv.service.Responder;
 import raftkv.service.auth.Credentials;
 
@@ -52,6 +52,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private final Registry registry;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> responses;
   private final Responder<LeaseKeepAliveResponse> failures;
+  private final LeaseRenewals renewals;
   private final Allowance allowance = GuardedCall.current().allowance();
   private final ArrayDeque<Renewal> window = new ArrayDeque<>();
   private boolean requested;
@@ -69,6 +70,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     this.registry = registry;
     this.responses = responses;
     this.failures = node.call(responses);
+    this.renewals = new LeaseRenewals(node.service, node.requests);
     registry.open.add(this);
     responses.setOnCancelHandler(this::end);
     responses.disableAutoRequest();
@@ -90,11 +92,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     Renewal renewal = new Renewal(request.getID());
     window.add(renewal);
     node.open.renewals++;
-    long deadline = node.requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
-    node.service.lease(
-        new LeaseRequest(request.getID(), true, deadline),
-        renewal,
-        time -> TimeUnit.MILLISECONDS.toSeconds(time.ttlMillis()));
+    renewals.renew(request.getID(), renewal);
     advance();
   }
 
@@ -150,7 +148,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   }
 
   /** One request. As in etcd, an unknown lease gets a TTL of 0, and any error ends the stream. */
-  private final class Renewal implements Responder<Long> {
+  private final class Renewal implements Responder<LeaseTime> {
     final long lease;
     long ttlSeconds;
     boolean settled;
@@ -165,7 +163,11 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     @Override
-    public void succeed(Long seconds) {
+    public void succeed(LeaseTime time) {
+      respond(TimeUnit.MILLISECONDS.toSeconds(time.ttlMillis()));
+    }
+
+    private void respond(long seconds) {
       ttlSeconds = seconds;
       settle();
       advance();
@@ -174,7 +176,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     @Override
     public void refuse(Refusal refusal) {
       if (refusal.reason() == Refusal.Reason.LEASE_NOT_FOUND) {
-        succeed(0L);
+        respond(0);
       } else {
         abort(() -> failures.refuse(refusal));
       }

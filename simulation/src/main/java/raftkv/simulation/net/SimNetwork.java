@@ -2,6 +2,7 @@ package raftkv.simulation.net;
 
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
@@ -43,6 +44,7 @@ public final class SimNetwork {
   private final Link[][] links;
   private final @Nullable SimTransport[] transports;
   private Consumer<Bytes> forwardListener = command -> {};
+  private ToLongFunction<PeerMessage> holdBackNanos = message -> 0;
 
   /** A network for nodes 1 to {@code nodes}. */
   public SimNetwork(Timeline timeline, NetworkFaults faults, Tap tap, int nodes) {
@@ -76,6 +78,11 @@ public final class SimNetwork {
   /** Shows the listener each command that a node forwards. */
   public void onForward(Consumer<Bytes> listener) {
     forwardListener = listener;
+  }
+
+  /** Adds a delay to each message that is sent from now on. Later messages may overtake it. */
+  public void holdBack(ToLongFunction<PeerMessage> nanos) {
+    holdBackNanos = nanos;
   }
 
   void forwards(Bytes command) {
@@ -342,7 +349,7 @@ public final class SimNetwork {
     long sentNanos = timeline.nowNanos();
     int bytes = MessageSize.of(message);
     long transmission = faults.transmissionNanos(bytes);
-    long arrival = drawArrival(link, transmission);
+    long arrival = drawArrival(link, transmission) + holdBackNanos.applyAsLong(message);
     long number = link.number;
     SimTransport target = transports[to.value()];
     BooleanSupplier arrives =

@@ -15,6 +15,7 @@ import raftkv.simulation.busy.PowerCutCheck;
 import raftkv.simulation.busy.PromptnessCheck;
 import raftkv.simulation.busy.RestartedFollowerCheck;
 import raftkv.simulation.busy.SilentLeaderCheck;
+import raftkv.simulation.busy.StalledRenewalsCheck;
 import raftkv.simulation.findings.Violation;
 import raftkv.simulation.upgrade.UpgradeCheck;
 
@@ -33,6 +34,7 @@ public final class SeedRun {
           UpgradeCheck::run,
           PromptnessCheck::run,
           RestartedFollowerCheck::run,
+          StalledRenewalsCheck::run,
           PowerCutCheck::duringAppends,
           PowerCutCheck::duringSnapshots,
           DeposedLeaderCheck::cutDuringFsync,
