@@ -7,7 +7,7 @@
 #   ETCD_BIN, ETCDCTL_BIN   binaries of etcd to take; otherwise the newest of Debian's suites is unpacked
 #              (apt-get, dpkg-deb), or elsewhere the newest that apt offers, whatever its priority
 #
-# go-client is bench/cloud/clients.go, which is checked and built with the Go and the etcd library of Debian's newest suite.
+# go-client is bench/cloud/*.go, which is checked and built with the Go and the etcd library of Debian's newest suite.
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
@@ -76,8 +76,8 @@ build_go_client() (
   mkdir -p "$GOPATH/src/clients"
   cd "$GOPATH/src/clients"
   echo 'module clients' >go.mod
-  cp "$home/bench/cloud/clients.go" .
-  gofmt clients.go | diff clients.go - >&2
+  cp "$home"/bench/cloud/*.go .
+  for source in *.go; do gofmt "$source" | diff "$source" - >&2; done
   go vet
   go build -o "$peers_home/go-client"
 )

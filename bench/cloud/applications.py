@@ -141,6 +141,24 @@ class Driver:
             raise RuntimeError(f"no response to {words}; see the logs beside {self.log}")
 
 
+def java_command(main: str, *options: str) -> list[object]:
+    """Runs a class of raftkv.bench.clients."""
+    target = SOURCE_TREE / "bench/target"
+    java = Path(os.environ["JAVA_HOME"], "bin/java") if "JAVA_HOME" in os.environ else "java"
+    jvm = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", *options]
+    return [java, *jvm, "-cp", f"{target}/classes:{target}/lib/*", f"raftkv.bench.clients.{main}"]
+
+
+def start_driver(
+    undo: contextlib.ExitStack, cluster: Cluster, reports: dict[str, Reports], name: str, *command: object
+) -> Driver:
+    if not GO_CLIENT.is_file() or not (SOURCE_TREE / "bench/target/lib").is_dir():
+        raise SystemExit("run `bench/peers.sh go-client` and `mvn -B -DskipTests -Pclients package` first")
+    tls = [cluster.certificates / "client-load"] if cluster.certificates else []
+    process = undo.enter_context(on_spare_host(cluster, name, *command, *tls))
+    return Driver(process, reports, cluster.logs / f"{cluster.name}-{name}-reports.log")
+
+
 class Applications:
     """Three applications for each client, each of which tries another node first. So every node has some."""
 
@@ -152,25 +170,16 @@ class Applications:
         self.by_client: dict[str, list[Reports]] = {}
         self.numbers = itertools.count()
         self.begin = 0.0
-        home, target = cluster.nodes[-1].host.home, SOURCE_TREE / "bench/target"
-        if not GO_CLIENT.is_file() or not (target / "lib").is_dir():
-            raise SystemExit("run `bench/peers.sh go-client` and `mvn -B -DskipTests -Pclients package` first")
+        home = cluster.nodes[-1].host.home
         records = (f"{address} kv{first}.test\n" for first in range(3) for address in addresses(cluster, first))
         (home / "hosts").write_text("".join(records))
-        java = Path(os.environ["JAVA_HOME"], "bin/java") if "JAVA_HOME" in os.environ else "java"
-        options = f"-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djdk.net.hosts.file={home}/hosts".split()
-        main = ["-cp", f"{target}/classes:{target}/lib/*", "raftkv.bench.clients.Applications"]
-        self.go, self.java = self._driver("go", GO_CLIENT), self._driver("java", java, *options, *main)
+        self.go = start_driver(undo, cluster, self.reports, "go", GO_CLIENT)
+        java = java_command("Applications", f"-Djdk.net.hosts.file={home}/hosts")
+        self.java = start_driver(undo, cluster, self.reports, "java", *java)
         if "HAProxy" in self.clients:
             servers = (f"  server {address} {address}:{PORT}\n" for address in addresses(cluster, 0))
             (home / "haproxy.cfg").write_text(HAPROXY + "".join(servers))
             undo.enter_context(on_spare_host(cluster, "haproxy", "haproxy", "-db", "-f", home / "haproxy.cfg"))
-
-    def _driver(self, name: str, *command: object) -> Driver:
-        cluster = self.cluster
-        tls = [cluster.certificates / "client-load"] if cluster.certificates else []
-        process = self.undo.enter_context(on_spare_host(cluster, name, *command, *tls))
-        return Driver(process, self.reports, cluster.logs / f"{cluster.name}-{name}-reports.log")
 
     def _ask_all(self, *words: object) -> None:
         each((self.go, self.java), lambda driver: driver.ask(*words))

@@ -32,6 +32,7 @@ const (
 var (
 	config      etcd.Config
 	clients     []*etcd.Client
+	connecting  sync.Mutex
 	loops       sync.WaitGroup
 	finishing   atomic.Bool
 	pauseMillis atomic.Int64
@@ -50,8 +51,11 @@ func report(name, what string, detail any) {
 }
 
 func connect(endpoints string) *etcd.Client {
-	config.Endpoints = strings.Split(endpoints, ",")
-	client := must(etcd.New(config))
+	own := config
+	own.Endpoints = strings.Split(endpoints, ",")
+	client := must(etcd.New(own))
+	connecting.Lock()
+	defer connecting.Unlock()
 	clients = append(clients, client)
 	return client
 }
@@ -130,9 +134,9 @@ func obey(words []string) {
 		for _, client := range clients {
 			client.Close()
 		}
-		clients = nil
+		clients, loaders = nil, nil
 	default:
-		log.Fatal("no such command: ", words[0])
+		obeyCrowd(words)
 	}
 }
 

@@ -116,6 +116,11 @@ class Node:
         user, system = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()[11:13]
         return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
 
+    def peak_mib(self) -> float:
+        """The most resident memory since the node's start, or 0 if it has ended."""
+        status = Path(f"/proc/{self.process.pid}/status").read_text() if self.process and self.is_running() else ""
+        return sum(int(kib) / 1024 for kib in re.findall(r"VmHWM:\s+(\d+)", status))
+
     def _raftkv_command(self) -> list[str]:
         founders = self.cluster.founders
         words = f"--id {self.id} --port 2379 --listen 0.0.0.0 --advertise {self.host.address}:2379"

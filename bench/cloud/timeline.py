@@ -88,15 +88,15 @@ def panel(title: str, calls: list[Call]) -> list[str]:
     return shapes + [f'<circle cx="{x_of(it.start):.0f}" cy="{y_of(it.ms):.0f}" r="4" fill="#d22"/>' for it in failed]
 
 
-def chart(runs: dict[str, list[Call]]) -> str:
-    height = PANEL * len(runs)
+def panels(contents: list[list[str]]) -> str:
+    """A picture with these panels, from top to bottom."""
+    height = PANEL * len(contents)
     lines = [
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" style="font: 13px sans-serif">',
         f'<rect width="{WIDTH}" height="{height}" fill="#fff"/>',
     ]
-    for row, (label, calls) in enumerate(runs.items()):
-        title = "raft-kv" if label == THIS_TREE else label
-        lines += [f'<g transform="translate(0 {row * PANEL})">', *panel(title, calls), "</g>"]
+    for row, shapes in enumerate(contents):
+        lines += [f'<g transform="translate(0 {row * PANEL})">', *shapes, "</g>"]
     return "\n".join([*lines, "</svg>\n"])
 
 
@@ -117,4 +117,5 @@ def timeline(session: Session) -> None:
             its = [call for call in calls if (call.start + call.ms / 1000 >= KILL) == part]
             session.record(cluster, f"{name}: failed calls", sum(call.has_failed for call in its))
             session.record(cluster, f"{name}: slowest call, ms", max(call.ms for call in its))
-    (session.logs / "timeline.svg").write_text(chart(runs))
+    contents = [panel("raft-kv" if label == THIS_TREE else label, calls) for label, calls in runs.items()]
+    (session.logs / "timeline.svg").write_text(panels(contents))

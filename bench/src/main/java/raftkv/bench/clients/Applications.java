@@ -1,10 +1,8 @@
 package raftkv.bench.clients;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static raftkv.bench.clients.Commands.report;
 
-import java.io.BufferedReader;
 import java.io.File;
-import java.io.InputStreamReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -16,7 +14,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /** Obeys the commands on standard input. The only argument is a directory of certificates. */
-public final class Applications {
+public final class Applications implements Commands {
   private final @Nullable File certificates;
   private final List<Store> stores = new ArrayList<>();
   private final List<Thread> loops = new ArrayList<>();
@@ -29,23 +27,11 @@ public final class Applications {
   }
 
   public static void main(String[] arguments) throws Exception {
-    // The libraries' threads would keep a broken process alive.
-    Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              thread.getThreadGroup().uncaughtException(thread, failure);
-              System.exit(1);
-            });
-    Applications all = new Applications(arguments.length > 0 ? new File(arguments[0]) : null);
-    BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, UTF_8));
-    for (String line = commands.readLine(); line != null; line = commands.readLine()) {
-      all.obey(line.split(" ", -1));
-      System.out.println("done");
-    }
-    System.exit(0);
+    Commands.serve(new Applications(arguments.length > 0 ? new File(arguments[0]) : null));
   }
 
-  private void obey(String[] words) throws Exception {
+  @Override
+  public void obey(String[] words) throws Exception {
     switch (words[0]) {
       case "open" -> open(words[1], words[2], words[3], Integer.parseInt(words[4]));
       case "pause" -> pauseMillis = Long.parseLong(words[1]);
@@ -112,10 +98,5 @@ public final class Applications {
     }
     loops.clear();
     isFinishing = false;
-  }
-
-  private static void report(String name, String what, Object detail) {
-    String text = detail.toString().replace('\n', ' ');
-    System.out.println(System.currentTimeMillis() + " " + name + " " + what + " " + text);
   }
 }

@@ -1,0 +1,188 @@
+// Many clients at once: an open-loop load, lease holders and newcomers. crowd.py describes the commands.
+package main
+
+import (
+	"context"
+	"fmt"
+	"log"
+	"math/rand"
+	"net/http"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	etcd "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+const (
+	keys       = 1000
+	maxSeconds = 600
+	tick       = 2 * time.Millisecond
+)
+
+type load struct {
+	perSecond float64
+	deadline  time.Duration
+	attempts  int
+}
+
+// The calls of the load, by the second in which they began.
+type tally struct {
+	begin           time.Time
+	offered, served [maxSeconds]atomic.Int64
+}
+
+var (
+	loaders []*etcd.Client
+	offer   atomic.Pointer[load]
+	counts  *tally
+	value   = strings.Repeat("v", 256)
+)
+
+func number(word string) int {
+	return must(strconv.Atoi(word))
+}
+
+// Each client gets one of the endpoints, in turn.
+func endpoint(endpoints string, client int) string {
+	all := strings.Split(endpoints, ",")
+	return all[client%len(all)]
+}
+
+func putOrGet(ctx context.Context, client *etcd.Client) (err error) {
+	key := fmt.Sprint("load/", rand.Intn(keys))
+	if rand.Intn(2) == 0 {
+		_, err = client.Put(ctx, key, value)
+	} else {
+		_, err = client.Get(ctx, key)
+	}
+	return err
+}
+
+func succeeds(client *etcd.Client, deadline time.Duration) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), deadline)
+	defer cancel()
+	return putOrGet(ctx, client) == nil
+}
+
+func call(client *etcd.Client, how *load) {
+	second := min(int(time.Since(counts.begin).Seconds()), maxSeconds-1)
+	counts.offered[second].Add(1)
+	for attempt := 0; attempt < how.attempts; attempt++ {
+		if succeeds(client, how.deadline) {
+			counts.served[second].Add(1)
+			return
+		}
+	}
+}
+
+func offerCalls() {
+	due, next, last := 0.0, 0, time.Now()
+	for !finishing.Load() {
+		time.Sleep(tick)
+		how, now := offer.Load(), time.Now()
+		due, last = due+how.perSecond*now.Sub(last).Seconds(), now
+		for ; due >= 1; due, next = due-1, next+1 {
+			client := loaders[next%len(loaders)]
+			loops.Go(func() { call(client, how) })
+		}
+	}
+}
+
+func saturate(inFlight int) {
+	for i := range inFlight {
+		loops.Go(func() {
+			for !finishing.Load() {
+				call(loaders[i%len(loaders)], &load{deadline: callTimeout, attempts: 1})
+			}
+		})
+	}
+}
+
+func hold(client *etcd.Client) {
+	renewals := must(client.KeepAlive(client.Ctx(), must(client.Grant(client.Ctx(), ttlSeconds)).ID))
+	<-renewals
+	go func() {
+		for range renewals {
+		}
+		report("crowd", "lost", "the keep-alives ended")
+	}()
+}
+
+func holdAll(endpoints []string, count int) {
+	var next atomic.Int64
+	var dialers sync.WaitGroup
+	for range 32 {
+		dialers.Go(func() {
+			for i := int(next.Add(1)); i <= count; i = int(next.Add(1)) {
+				hold(connect(endpoints[i%len(endpoints)]))
+			}
+		})
+	}
+	dialers.Wait()
+}
+
+func arrive(endpoint string) {
+	client := connect(endpoint)
+	for !finishing.Load() {
+		if succeeds(client, callTimeout) {
+			report("crowd", "in", endpoint)
+			return
+		}
+	}
+}
+
+func arriveByHTTP(endpoint string) {
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: time.Minute}
+	response, err := client.Post(endpoint+"/v3/kv/range", "application/json", strings.NewReader(`{"key":"eA=="}`))
+	if err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK {
+		report("crowd", "in", endpoint)
+	}
+}
+
+func obeyCrowd(words []string) {
+	// The client would log each failed call.
+	config.Logger = zap.NewNop()
+	// The load shares the machine with the nodes.
+	debug.SetGCPercent(400)
+	switch words[0] {
+	case "connect":
+		for i := range number(words[2]) {
+			loaders = append(loaders, connect(endpoint(words[1], i)))
+			must(loaders[i].Get(context.Background(), "load/"))
+		}
+	case "hold":
+		holdAll(words[2:], number(words[1]))
+	case "quiet":
+		for _, endpoint := range strings.Split(words[1], ",") {
+			client := connect(endpoint)
+			repeat("crowd", func(ctx context.Context) error { return putOrGet(ctx, client) })
+		}
+	case "begin":
+		counts = &tally{begin: time.Now()}
+		offer.Store(&load{})
+		loops.Go(offerCalls)
+	case "offer":
+		offer.Store(&load{float64(number(words[1])), time.Duration(number(words[2])) * time.Second, number(words[3])})
+	case "saturate":
+		saturate(number(words[1]))
+	case "arrive":
+		for i := range number(words[2]) {
+			loops.Go(func() { arrive(endpoint(words[1], i)) })
+		}
+	case "arrive-by-http":
+		for range number(words[2]) {
+			loops.Go(func() { arriveByHTTP(words[1]) })
+		}
+	case "count":
+		for second := range number(words[1]) {
+			report("crowd", "calls", fmt.Sprint(second, counts.offered[second].Load(), counts.served[second].Load()))
+		}
+	default:
+		log.Fatal("no such command: ", words[0])
+	}
+}

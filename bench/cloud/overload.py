@@ -1,0 +1,243 @@
+"""What clients see during and after an overload, of nodes with a CPU quota. docs/benchmarks.md describes the rows."""
+
+import contextlib
+import os
+import signal
+import statistics
+import time
+from collections.abc import Callable, Generator, Iterable
+from functools import partial
+
+from applications import PORT
+from cluster import Cluster, Node, System, each, seconds_until
+from crowd import Crowd, Outcome
+from outages import OPTIONS, await_ready
+from session import THIS_TREE, Session
+from timeline import LEFT, PANEL, PLOT_HEIGHT, PLOT_WIDTH, TOP, panels, text
+
+QUOTA = 0.2
+# Between the rows. Below one core, the launcher chooses the same JVM options as for QUOTA.
+RELAXED = 0.9
+HOLDERS, MANY_HOLDERS = 72, 2000
+SPIKE_BEGIN, SPIKE_END, SPIKE_RUN = 4, 14, 40
+
+
+class Trial:
+    """A cluster, its clients, and its capacity in calls per second."""
+
+    def __init__(self, undo: contextlib.ExitStack, session: Session, system: System, quota: float, tls: bool) -> None:
+        self.session = session
+        self.quota = quota
+        self.cluster: Cluster = undo.enter_context(session.cluster(system, spare=1, tls=tls))
+        self.relax()
+        for node in self.cluster.founders:
+            node.start(*OPTIONS)
+        each(self.cluster.founders, await_ready)
+        self.crowd = Crowd(undo, self.cluster)
+        self.capacity = 0.0
+
+    def limit(self, cores: float) -> None:
+        for node in self.cluster.founders:
+            node.host.limit_cpu(cores)
+
+    def relax(self) -> None:
+        self.limit(max(self.quota, RELAXED))
+
+    def record(self, name: str, value: float, at_most: float | None = None) -> None:
+        self.session.record(self.cluster, name, value, at_most)
+
+    def saturate(self, seconds: int, kv_client_rate: float) -> float:
+        """Go's clients keep 1,536 calls in flight. Returns the calls per second, without the first two seconds."""
+        self.crowd.open(0, deadline=5)
+        self.crowd.begin()
+        self.crowd.go.ask("saturate", 1536)
+        if self.crowd.java:
+            self.crowd.java.ask("offer", round(kv_client_rate), 1)
+        return statistics.mean(self.crowd.finish(seconds).served[2:])
+
+    def warm_up(self, seconds: int) -> None:
+        self.saturate(3 if self.cluster.system.is_etcd else seconds, 500)
+        self.limit(self.quota)
+        self.capacity = self.saturate(5, 500)
+        self.relax()
+
+    def measure_capacity(self) -> float:
+        """kv-client gets its share of the last estimate."""
+        self.limit(self.quota)
+        self.capacity = self.saturate(8, self.capacity * self.crowd.kv_client_share)
+        self.relax()
+        return self.capacity
+
+    def begin(self, holders: int, deadline: int) -> Crowd:
+        """The nodes have their quota from now until `end`."""
+        each(self.cluster.founders, Node.await_serving)
+        self.crowd.open(holders, deadline)
+        self.limit(self.quota)
+        self.crowd.begin()
+        return self.crowd
+
+    def end(self, row: str, seconds: int, stall: tuple[float, float] | None = None, *, strict: bool = True) -> Outcome:
+        """A quiet client's call is excused if it overlaps the stall, or the election that follows."""
+        self.crowd.wait_until(seconds)
+        self.relax()
+        outcome = self.crowd.finish(seconds)
+        first, last = (stall[0], stall[1] + 1) if stall else (0, 0)
+        calls = [it for it in outcome.quiet if it.start + it.seconds < first or it.start > last]
+        times = sorted(call.seconds for call in calls)
+        limit = 0 if strict else None
+        self.record(f"{row}: lost leases", outcome.lost_leases, limit)
+        self.record(f"{row}: quiet clients' failed calls", sum(call.has_failed for call in calls), limit)
+        self.record(f"{row}: quiet clients' p99, s", times[len(times) * 99 // 100])
+        print(row, "served:", *outcome.served, "elections:", outcome.elections, flush=True)
+        return outcome
+
+
+def seconds_to_recover(outcome: Outcome, cause_end: int) -> int:
+    """Until the end of the last second of whose calls less than 90% were served."""
+    seconds = enumerate(zip(outcome.offered, outcome.served, strict=True), start=1)
+    return max([0, *(end - cause_end for end, (offered, served) in seconds if served < 0.9 * offered)])
+
+
+def freeze(nodes: Iterable[Node], seconds: float) -> None:
+    processes = [node.process for node in nodes if node.process]
+    for process in processes:
+        process.send_signal(signal.SIGSTOP)
+    time.sleep(seconds)
+    for process in processes:
+        process.send_signal(signal.SIGCONT)
+
+
+def leader_stalls(trial: Trial, holders: int = MANY_HOLDERS) -> bool:
+    """Returns whether the cluster has kept all leases, and recovered within 5 s."""
+    row = f"O1, {holders:,} holders"
+    crowd = trial.begin(holders, deadline=1)
+    crowd.offer(trial.capacity / 10)
+    crowd.wait_until(4)
+    leader = trial.cluster.leader()
+    crowd.wait_until(5)
+    freeze([leader], 3)
+    outcome = trial.end(row, 23, (5, 8), strict=holders == MANY_HOLDERS)
+    trial.record(f"{row}: recovery, s", seconds_to_recover(outcome, 8))
+    return not outcome.lost_leases and seconds_to_recover(outcome, 8) <= 5
+
+
+def spike(trial: Trial, row: str = "O2") -> Outcome:
+    crowd = trial.begin(HOLDERS, deadline=1)
+    for second, factor in (0, 0.5), (SPIKE_BEGIN, 2), (SPIKE_END, 0.5):
+        crowd.wait_until(second)
+        crowd.offer(trial.capacity * factor, attempts=3)
+    outcome = trial.end(row, SPIKE_RUN)
+    trial.record(f"{row}: recovery, s", seconds_to_recover(outcome, SPIKE_END))
+    return outcome
+
+
+def steady(trial: Trial, factor: int) -> None:
+    """Counts only calls that meet a full queue, and that end while the load goes on."""
+    row = f"O3, {factor} C"
+    trial.begin(HOLDERS, deadline=5).offer(trial.capacity * factor)
+    outcome = trial.end(row, 24, strict=factor == 2)
+    trial.record(f"{row}: served, as a share of C", statistics.mean(outcome.served[9:19]) / trial.capacity)
+    trial.record(f"{row}: offered, as a share of C", statistics.mean(outcome.offered[9:19]) / trial.capacity)
+    trial.record(f"{row}: nodes that ended", sum(not node.is_running() for node in trial.cluster.founders), 0)
+    trial.record(f"{row}: peak resident memory, MiB", max(node.peak_mib() for node in trial.cluster.founders))
+
+
+def all_pause(trial: Trial) -> None:
+    crowd = trial.begin(HOLDERS, deadline=1)
+    crowd.offer(trial.capacity / 2, attempts=3)
+    crowd.wait_until(3)
+    freeze(trial.cluster.founders, 5)
+    trial.record("O4: recovery, s", seconds_to_recover(trial.end("O4", 30, (3, 8)), 8))
+
+
+def herd(trial: Trial, row: str, count: int, arrive: Callable[[], None]) -> None:
+    crowd = trial.crowd
+    crowd.wait_until(4)
+    arrive()
+    took = min(seconds_until(lambda: crowd.newcomers() == count, 60), 60)
+    missing = count - crowd.newcomers()
+    # A holder notices a loss only after a TTL.
+    outcome = trial.end(row, int(crowd.now()) + 7)
+    trial.record(f"{row}: elections", outcome.elections, 0)
+    trial.record(f"{row}: newcomers that did not get in", missing, 0)
+    trial.record(f"{row}: until all are in, s", took)
+
+
+def http_herd(trial: Trial) -> None:
+    leader = trial.cluster.leader()
+    crowd = trial.begin(HOLDERS, deadline=5)
+    leader.host.limit_cpu(QUOTA / 2)
+    herd(trial, "O5", 200, partial(crowd.go.ask, "arrive-by-http", f"http://{leader.host.address}:{PORT}", 200))
+
+
+def tls_herd(trial: Trial) -> None:
+    trial.saturate(4, 0)
+    crowd = trial.begin(HOLDERS, deadline=5)
+    herd(trial, "O6", 1000, partial(crowd.go.ask, "arrive", crowd.endpoints, 1000))
+
+
+def panel(title: str, capacity: float, outcome: Outcome) -> list[str]:
+    def y_of(share: float) -> float:
+        return TOP + PLOT_HEIGHT * (1 - min(share / 2.2, 1))
+
+    def steps(counts: list[int]) -> str:
+        right = (LEFT + PLOT_WIDTH * (second + 1) / SPIKE_RUN for second in range(SPIKE_RUN))
+        return "".join(f"V{y_of(count / capacity):.0f}H{x:.0f}" for count, x in zip(counts, right, strict=True))
+
+    legend = f"C is {capacity:,.0f} calls a second. Line: offered. Area: served"
+    shapes = [text(LEFT, 18, f'<tspan font-weight="bold">{title}</tspan>: {legend}')]
+    for share, label in (0, "0"), (1, "C"), (2, "2 C"):
+        shapes.append(f'<path d="M{LEFT} {y_of(share):.0f}h{PLOT_WIDTH}" stroke="#ddd"/>')
+        shapes.append(text(LEFT - 6, y_of(share) + 4, label, 'text-anchor="end"'))
+    shapes += [text(LEFT + PLOT_WIDTH * at / SPIKE_RUN - 4, PANEL - 12, f"{at} s") for at in range(0, SPIKE_RUN, 5)]
+    origin = f"M{LEFT} {y_of(0):.0f}"
+    shapes.append(f'<path d="{origin}{steps(outcome.served)}V{y_of(0):.0f}" fill="#2b6cb0"/>')
+    return [*shapes, f'<path d="{origin}{steps(outcome.offered)}" fill="none" stroke="#d22" stroke-width="1.5"/>']
+
+
+@contextlib.contextmanager
+def new_trial(session: Session, system: System, quota: float = QUOTA, *, tls: bool = False) -> Generator[Trial]:
+    with contextlib.ExitStack() as undo:
+        yield Trial(undo, session, system, quota, tls)
+
+
+def on_warm_clusters(session: Session) -> None:
+    rows: dict[str, Callable[[Trial], object]] = {
+        "O1": leader_stalls,
+        "O2": spike,
+        "O3, 2 C": partial(steady, factor=2),
+        "O3, 5 C": partial(steady, factor=5),
+        "O4": all_pause,
+    }
+    charts: dict[str, list[str]] = {}
+    with contextlib.ExitStack() as undo:
+        trials = [undo.enter_context(new_trial(session, system)) for system in session.systems]
+        for trial in trials:
+            trial.warm_up(12)
+        for trial in session.in_turns(trials) if session.chosen(rows) else ():
+            trial.record("C, calls per second", trial.measure_capacity())
+            for row in session.chosen(rows):
+                outcome, label = rows[row](trial), trial.cluster.system.label
+                if isinstance(outcome, Outcome) and label not in charts:
+                    charts[label] = panel("raft-kv" if label == THIS_TREE else label, trial.capacity, outcome)
+                    (session.logs / "overload.svg").write_text(panels(list(charts.values())))
+        if session.chosen(["more holders"]):
+            for holders in range(2 * MANY_HOLDERS, 5 * MANY_HOLDERS, MANY_HOLDERS):
+                if not leader_stalls(trials[0], holders):
+                    break
+
+
+def overload(session: Session) -> None:
+    """Stalls, spikes and herds of clients, on nodes with 0.2 core. Draws overload.svg, of the first round."""
+    os.environ.update(KV_HEAP="256m", KV_DIRECT="128m")
+    if session.chosen(["O1", "O2", "O3, 2 C", "O3, 5 C", "O4", "more holders"]):
+        on_warm_clusters(session)
+    for row in session.chosen(["O5", "O6"]):
+        for system in session.in_turns(session.systems):
+            with new_trial(session, system, tls=row == "O6") as trial:
+                (tls_herd if row == "O6" else http_herd)(trial)
+    for system in session.systems if session.chosen(["no quota"]) else ():
+        with new_trial(session, system, os.cpu_count() or 1) as trial:
+            trial.warm_up(25)
+            trial.record("O2, no quota: C, calls per second", trial.measure_capacity())
+            spike(trial, "O2, no quota")
