@@ -240,7 +240,7 @@ final class Engine implements AutoCloseable {
     for (PendingRequest<?, ?, ?> request : pending) {
       pause = Math.min(pause, request.wakeNanos() - now);
     }
-    return pause;
+    return SharedTimer.pauseFor(pending.size(), pause);
   }
 
   /** Learns who leads from the header of a response. */

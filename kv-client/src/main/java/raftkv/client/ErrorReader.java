@@ -319,8 +319,10 @@ final class ErrorReader {
   }
 
   private static long number(Map<String, String> metadata, String name) {
+    // Most details are absent, and an exception for each would cost more than the request.
+    String text = find(metadata, name);
     try {
-      return Long.parseLong(find(metadata, name));
+      return text.isEmpty() ? 0 : Long.parseLong(text);
     } catch (NumberFormatException notANumber) {
       return 0;
     }

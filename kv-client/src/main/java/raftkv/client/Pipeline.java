@@ -220,7 +220,7 @@ final class Pipeline {
     for (QueuedCall<?, ?> request : waiting) {
       pause = Math.min(pause, request.deadlineNanos() - now);
     }
-    return pause;
+    return SharedTimer.pauseFor(waiting.size(), pause);
   }
 
   /**

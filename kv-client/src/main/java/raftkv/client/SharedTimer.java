@@ -11,6 +11,11 @@ final class SharedTimer {
   /** Nothing is due. */
   static final long NEVER = Long.MAX_VALUE;
 
+  /** Far more than it takes to look at one request. */
+  private static final long PAUSE_NANOS_PER_REQUEST = 5_000;
+
+  private static final long MAX_LATE_NANOS = 50_000_000;
+
   private final ClientLoop loop;
   private final LongUnaryOperator action;
   private Runnable cancel = () -> {};
@@ -26,6 +31,14 @@ final class SharedTimer {
   SharedTimer(ClientLoop loop, LongUnaryOperator action) {
     this.loop = loop;
     this.action = action;
+  }
+
+  /**
+   * The pause for an action that visits this many requests. If thousands are overdue, visiting all
+   * of them for each one would keep the loop from reading their responses.
+   */
+  static long pauseFor(int requests, long dueInNanos) {
+    return Math.max(dueInNanos, Math.min(requests * PAUSE_NANOS_PER_REQUEST, MAX_LATE_NANOS));
   }
 
   /** Makes the timer fire at that time, unless it fires earlier anyway. */
