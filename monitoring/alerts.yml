@@ -195,6 +195,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Over 5% of the calls to {{ $labels.instance }} fail"
+      - alert: RaftkvRequestsQueue
+        expr: >-
+          histogram_quantile(0.9, sum by (instance, le) (rate(raftkv_request_queue_seconds_bucket[5m]))) > 0.25
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A tenth of the requests to {{ $labels.instance }} wait {{ $value | humanizeDuration }} for their turn"
       - alert: RaftkvConnectionsNearLimit
         expr: raftkv_client_connections > 0.8 * raftkv_max_client_connections
         for: 5m

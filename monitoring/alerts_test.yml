@@ -75,6 +75,19 @@ tests:
             exp_annotations: {summary: "The fsync p99 of kv1:9101 is 254.1ms"}
   - interval: 1m
     input_series:
+      - {series: 'raftkv_request_queue_seconds_bucket{le="0.256",instance="kv1:9101",job="raftkv"}', values: '0+100x10 1000x30'}
+      - {series: 'raftkv_request_queue_seconds_bucket{le="0.512",instance="kv1:9101",job="raftkv"}', values: '0+100x10 1000x30'}
+      - {series: 'raftkv_request_queue_seconds_bucket{le="1.024",instance="kv1:9101",job="raftkv"}', values: '0+100x40'}
+      - {series: 'raftkv_request_queue_seconds_bucket{le="+Inf",instance="kv1:9101",job="raftkv"}', values: '0+100x40'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: RaftkvRequestsQueue, exp_alerts: []}
+      - eval_time: 30m
+        alertname: RaftkvRequestsQueue
+        exp_alerts:
+          - exp_labels: {instance: "kv1:9101", severity: "warning"}
+            exp_annotations: {summary: "A tenth of the requests to kv1:9101 wait 972.8ms for their turn"}
+  - interval: 1m
+    input_series:
       - {series: 'raftkv_disk_free_bytes{instance="kv1:9101",job="raftkv"}', values: '5e9x4 1073741824x20'}
       - {series: 'raftkv_log_bytes{instance="kv1:9101",job="raftkv"}', values: '1e8x24'}
     alert_rule_test:

@@ -18,6 +18,8 @@ public record Refusal(
   private static final String DISK_ADVICE =
       "remove other files from the volumes, enlarge them, or delete keys";
 
+  private static final Refusal SHED = overloaded("time in the node's queue");
+
   /**
    * Whether a write took effect. Considers all copies of the write that the answering node has
    * sent.
@@ -158,6 +160,16 @@ public record Refusal(
   /** A queue or budget is full. */
   public static Refusal overloaded(String limit) {
     return notApplied(Reason.OVERLOADED, "capacity limit reached: " + limit).with("limit", limit);
+  }
+
+  /** The request has waited too long for a node that is overloaded. */
+  public static Refusal shed() {
+    return SHED;
+  }
+
+  /** Whether this is {@link #shed}, with any outcome. */
+  public boolean isShed() {
+    return reason == Reason.OVERLOADED && details.equals(SHED.details);
   }
 
   /** No majority has free disk space, although the leader has. */

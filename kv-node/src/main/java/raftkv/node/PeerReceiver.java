@@ -48,7 +48,7 @@ final class PeerReceiver implements Transport.Receiver {
     if (message instanceof PeerMessage.LeaseAsked asked) {
       inbox.offerRequest(sizeBytes, () -> leases.onAsked(from, asked));
     } else if (message instanceof PeerMessage.LeaseAnswer answer) {
-      inbox.offerRequest(sizeBytes, () -> leases.onAnswer(answer));
+      inbox.offerRequest(sizeBytes, () -> leases.onAnswer(from, answer));
     } else {
       inbox.fromPeer(from, message, sizeBytes);
     }

@@ -8,6 +8,7 @@ package raftkv.ports;
  *   the state           9, up to 12.5      unread responses         1/2
  *   caches              1.5                received data            1/4
  *   clients             5.5                large requests           1/16
+ *                                          queued data              1/16
  * </pre>
  *
  * <p>The state is the index, the sessions and the history. It follows the heap of the smallest
@@ -138,6 +139,11 @@ public final class MemoryPlan {
   /** Received data that waits for its turn among the large requests. */
   public static long receivedData(long directBytes) {
     return directBytes / 4;
+  }
+
+  /** Received data that waits for its connection's turn, before gRPC has seen it. */
+  public static long queuedData(long directBytes) {
+    return directBytes / 16;
   }
 
   /** Responses that clients have not read yet. */

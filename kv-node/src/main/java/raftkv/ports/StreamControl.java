@@ -22,6 +22,16 @@ public interface StreamControl {
    */
   void onOversizedRequest(Consumer<String> action);
 
+  /** How long the call's headers were queued. gRPC starts the call's deadline only after that. */
+  default long startDelayNanos() {
+    return 0;
+  }
+
+  /** How long ago the last bytes arrived of the request that is being delivered. */
+  default long queuedNanos() {
+    return 0;
+  }
+
   /** Starts to send what has been serialized so far. gRPC would wait for the end of the message. */
   void flush();
 

@@ -43,7 +43,7 @@ final class Exchange<A> extends Measurement {
 
   /** Makes the request count when it ends. Steps that only precede a request do not count. */
   void measure(Activity.Operation operation) {
-    activity.begin(this, operation, responder.credentials());
+    activity.begin(this, operation, responder.credentials(), responder.queuedNanos());
   }
 
   /** Delivers a response of this size. */
@@ -107,6 +107,14 @@ final class Exchange<A> extends Measurement {
     } catch (Rejection rejection) {
       refuse(rejection.answer(0).refusal());
     }
+  }
+
+  /** Refuses a read that the node sheds, and then returns false. */
+  boolean admitRead() {
+    if (responder.isShed()) {
+      run(() -> refuse(Refusal.shed()));
+    }
+    return !responder.isShed();
   }
 
   /** Whether the caller qualifies in the present state. Otherwise the request is refused. */

@@ -292,7 +292,10 @@ public final class KvService {
       Permit permit,
       Responder<A> responder,
       Lookup<A> lookup) {
-    read(request, level, permit, reading(permit, responder), lookup);
+    Exchange<A> exchange = reading(permit, responder);
+    if (exchange.admitRead()) {
+      read(request, level, permit, exchange, lookup);
+    }
   }
 
   private <A> void read(
@@ -344,6 +347,9 @@ public final class KvService {
       Supplier<H> header,
       Scan<H, Draft<A>> scan) {
     Exchange<A> exchange = reading(permit, responder);
+    if (!exchange.admitRead()) {
+      return;
+    }
     PendingScan<H, A> pending =
         new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, 0);
     whenReadable(request, level, exchange, pending::tryOnLoop);
@@ -359,6 +365,9 @@ public final class KvService {
     Exchange<A> exchange = exchange(responder);
     exchange.measure(Activity.Operation.READ);
     exchange.setRange(branches.span());
+    if (!exchange.admitRead()) {
+      return;
+    }
     Supplier<KvCommand> txn = encoded(new Txn(null, branches), exchange);
     Supplier<TxnBranches> decoded = () -> ((Txn) txn.get()).branches();
     Permit permit = (caller, state) -> caller.rights(state).requireReadOnly(decoded.get());

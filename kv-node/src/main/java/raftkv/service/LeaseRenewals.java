@@ -42,6 +42,11 @@ public final class LeaseRenewals {
     }
   }
 
+  /** The number of leases that have a renewal in flight. */
+  public int inFlight() {
+    return inFlight.size();
+  }
+
   private void start(long lease, List<Responder<LeaseTime>> responders) {
     Renewal renewal = new Renewal(lease, responders);
     inFlight.put(lease, renewal);

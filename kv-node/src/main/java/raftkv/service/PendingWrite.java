@@ -38,6 +38,10 @@ record PendingWrite<A>(
 
   /** Starts the write. The command saves decoding it, and is not retained. */
   void start(KvCommand command, WriteWindow window) {
+    if (exchange.responder.isShed()) {
+      turnAway(Refusal.shed());
+      return;
+    }
     long expectedBytes =
         Math.min(machine.expectedResultBytes(command), exchange.limits.maxResponseBytes());
     if (exchange.reserve(expectedBytes, () -> submitUnlessLate(window))) {

@@ -42,6 +42,19 @@ public interface Responder<A> extends Requester {
     return false;
   }
 
+  /** How long the request has waited before it reached the request layer. */
+  default long queuedNanos() {
+    return 0;
+  }
+
+  /**
+   * Whether it has waited too long on an overloaded node. A read or write is then refused, but a
+   * lease is still renewed (ADR 132).
+   */
+  default boolean isShed() {
+    return false;
+  }
+
   /**
    * Whether the caller knows of every attempt of the write with this identity, and combines their
    * outcomes itself. It is then told NOT_APPLIED for a single attempt (safety rule 3.3).

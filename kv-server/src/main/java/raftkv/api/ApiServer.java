@@ -43,6 +43,7 @@ public final class ApiServer {
   private final Services services;
   private final List<ApiFactory> factories;
   private final OpenCalls open = new OpenCalls();
+  private final Shedding shedding;
 
   private final GuardedMethods methods;
 
@@ -88,7 +89,8 @@ public final class ApiServer {
       WatchRegistry watches,
       LockService locks,
       UserService users,
-      OpenCalls open) {}
+      OpenCalls open,
+      Shedding shedding) {}
 
   /** Counts for the limits that the handlers of both ports share. Owned by the loop. */
   public static final class OpenCalls {
@@ -139,6 +141,7 @@ public final class ApiServer {
     this.loop = node.loop();
     this.log = new RefusalLog(node.loop());
     this.health = new HealthReporter(node.loop(), node.requests());
+    this.shedding = new Shedding(node.loop()::nowNanos);
     this.services = services;
     this.factories = factories;
     this.methods = methods(node, List.of(peers.get()));
@@ -157,7 +160,13 @@ public final class ApiServer {
     Errors errors = new Errors(node.endpoints(), node.electionNanos(), log);
     Shared shared =
         new Shared(
-            services.data(), errors, services.watches(), services.locks(), services.users(), open);
+            services.data(),
+            errors,
+            services.watches(),
+            services.locks(),
+            services.users(),
+            open,
+            shedding);
     List<Api> created = factories.stream().map(factory -> factory.create(node, shared)).toList();
     Map<String, Function<Refusal, StatusRuntimeException>> wordings = wordingsOf(created);
     List<ServerServiceDefinition> all = new ArrayList<>(forMembers);
@@ -185,6 +194,11 @@ public final class ApiServer {
   /** The methods of all services, for HTTP/1.1. */
   public GuardedMethods methods() {
     return methods;
+  }
+
+  /** Decides for both ports. */
+  public Shedding shedding() {
+    return shedding;
   }
 
   /** The methods of all gRPC services. */

@@ -1,12 +1,9 @@
 package raftkv.api;
 
-import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
@@ -89,8 +86,7 @@ public final class BackupStream<T> {
     BackupStream<T> stream = new BackupStream<>(loop, paced, messages, errors, onComplete);
     paced.setOnReadyHandler(stream::next);
     paced.setOnCancelHandler(stream::close);
-    Deadline deadline = Context.current().getDeadline();
-    long left = deadline == null ? MAX_NANOS : deadline.timeRemaining(TimeUnit.NANOSECONDS);
+    long left = GuardedCall.current().remainingNanos().orElse(MAX_NANOS);
     requests.backup(
         new SnapshotRequest(
             RequestDeadline.endOfStream(requests.nowNanos(), Math.min(left, MAX_NANOS))),

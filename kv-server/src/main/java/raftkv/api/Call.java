@@ -1,12 +1,10 @@
 package raftkv.api;
 
 import com.google.protobuf.MessageLite;
-import io.grpc.Context;
-import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import java.util.concurrent.TimeUnit;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -62,10 +60,10 @@ public abstract class Call<T> implements Responder<T> {
 
   /** Returns the deadline of the call whose handler is running. */
   public static long answerBy(long nowNanos) {
-    Deadline deadline = Context.current().getDeadline();
-    return deadline == null
+    OptionalLong remaining = GuardedCall.current().remainingNanos();
+    return remaining.isEmpty()
         ? nowNanos + RequestDeadline.DEFAULT_NANOS
-        : RequestDeadline.answerBy(nowNanos, deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        : RequestDeadline.answerBy(nowNanos, remaining.getAsLong());
   }
 
   /** Changes the translation of refusals, for example once the request turns out to be a write. */
@@ -102,7 +100,13 @@ public abstract class Call<T> implements Responder<T> {
 
   @Override
   public final void refuse(Refusal refusal) {
-    sendError(refusals.apply(refusal));
+    sendRefusal(refusal, refusals);
+  }
+
+  /** Responds with the translation of a refusal. */
+  protected void sendRefusal(
+      Refusal refusal, Function<Refusal, StatusRuntimeException> translation) {
+    sendError(translation.apply(refusal));
   }
 
   @Override
@@ -146,6 +150,7 @@ public abstract class Call<T> implements Responder<T> {
     private final int requestBytes;
     private final StreamObserver<T> observer;
     private final ToLongFunction<T> size;
+    private final boolean isShed;
     private boolean responded;
 
     Unary(
@@ -160,6 +165,17 @@ public abstract class Call<T> implements Responder<T> {
       this.requestBytes = requestBytes;
       this.observer = observer;
       this.size = size;
+      this.isShed = !guarded.admitRequest();
+    }
+
+    @Override
+    public long queuedNanos() {
+      return guarded.queuedNanos();
+    }
+
+    @Override
+    public boolean isShed() {
+      return isShed;
     }
 
     @Override

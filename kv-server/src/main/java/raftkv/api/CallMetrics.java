@@ -45,6 +45,9 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
   /** The durations of all calls except streams and lock waits. */
   public final DurationHistogram latencies = new DurationHistogram();
 
+  /** How long their requests have waited for their connection's turn. */
+  public final DurationHistogram queueWaits = new DurationHistogram();
+
   /** The messages of these calls. */
   public final Traffic traffic = new Traffic();
 
@@ -103,6 +106,12 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
   /** Counts a pipelined call when it is answered. */
   public void countPipelined(MethodDescriptor<?, ?> method, Status status, long startNanos) {
     end(start(method), status, startNanos);
+  }
+
+  /** Counts a call that was refused before gRPC saw it. */
+  public void countRefused(MethodDescriptor<?, ?> method, Status status, long queuedNanos) {
+    queueWaits.record(queuedNanos);
+    end(start(method), status, nowNanos());
   }
 
   /** Starts the series of all methods of a server at 0. */

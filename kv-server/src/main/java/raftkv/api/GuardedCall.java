@@ -2,6 +2,7 @@ package raftkv.api;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -9,6 +10,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.logging.log4j.LogManager;
@@ -18,6 +21,7 @@ import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
 import raftkv.net.inbound.AbortableCall;
+import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.ports.EventLoop;
 import raftkv.ports.StreamControl;
 import raftkv.ports.Worker;
@@ -69,6 +73,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private final MethodDescriptor<Q, A> method;
   private final @Nullable StreamControl control;
   private final EventLoop loop;
+  private final Shedding shedding;
   private final boolean streaming;
   private final Context context = Context.current().withValue(CURRENT, this);
   private Credentials credentials = Credentials.NONE;
@@ -78,6 +83,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private @Nullable Consumer<Refusal> onDrain;
   private boolean ended;
   private boolean isFromJava;
+  private long queuedNanos;
 
   /** While the worker serializes the response, the loop must not touch the call. */
   private boolean onWorker;
@@ -90,12 +96,14 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
       ServerCall<?, A> call,
       MethodDescriptor<Q, A> method,
       @Nullable StreamControl control,
-      EventLoop loop) {
+      EventLoop loop,
+      Shedding shedding) {
     super((ServerCall<Q, A>) call);
     this.method = method;
     this.streaming = !method.getType().serverSendsOneMessage();
     this.control = control;
     this.loop = loop;
+    this.shedding = shedding;
   }
 
   /** The call whose handler is being invoked. It is not set in the handler's later callbacks. */
@@ -157,6 +165,49 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
       end();
       throw failure;
     }
+  }
+
+  /** Called before the handler gets a request. */
+  void onRequest() {
+    CallMetrics metrics = CallMetrics.of(context);
+    queuedNanos = control == null ? 0 : control.queuedNanos();
+    if (metrics != null) {
+      metrics.queueWaits.record(queuedNanos);
+    }
+  }
+
+  /** How long the handler's last request has waited in the node's queue. */
+  public long queuedNanos() {
+    return queuedNanos;
+  }
+
+  /** The time until the deadline, counted from the call's arrival; empty if it has none. */
+  public OptionalLong remainingNanos() {
+    Deadline deadline = context.getDeadline();
+    long delay = control == null ? 0 : control.startDelayNanos();
+    return deadline == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(deadline.timeRemaining(TimeUnit.NANOSECONDS) - delay);
+  }
+
+  /** Returns whether the handler's last request, which has this time left, may be served. */
+  public boolean admitRequest(long remainingNanos) {
+    return shedding.admit(queuedNanos, remainingNanos);
+  }
+
+  /** The same for a unary call. One without a deadline, or that waits for a lock, always may. */
+  boolean admitRequest() {
+    if (queuedNanos < Shedding.MIN_QUEUED_NANOS
+        || ConnectionGuard.kindOf(method) != CallKind.SHORT) {
+      return true;
+    }
+    OptionalLong remaining = remainingNanos();
+    if (remaining.isEmpty()) {
+      return true;
+    }
+    // It has only just passed by its headers. Judging it again would waste what gRPC has done.
+    boolean wasAdmitted = !isJson() && Shedding.isJudgedEarly(method) && remaining.getAsLong() > 0;
+    return wasAdmitted || admitRequest(remaining.getAsLong());
   }
 
   /** Passes on the end of the requests, at which gRPC invokes the handler of a single request. */

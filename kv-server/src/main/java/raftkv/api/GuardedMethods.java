@@ -64,6 +64,7 @@ public final class GuardedMethods extends HandlerRegistry {
   private final ApiServer.Node node;
   private final OutboundBudget budget;
   private final Errors errors;
+  private final Shedding shedding;
   private final MessageGuard messages;
   private final List<Guard> guards;
   private final OpenStreams streams;
@@ -84,6 +85,7 @@ public final class GuardedMethods extends HandlerRegistry {
     this.node = node;
     this.budget = shared.service().budget();
     this.errors = shared.errors();
+    this.shedding = shared.shedding();
     this.messages = new MessageGuard(node.loop(), errors, log);
     this.guards = guards;
     this.streams = streams;
@@ -210,7 +212,11 @@ public final class GuardedMethods extends HandlerRegistry {
           node.loop().checkThread();
           GuardedCall<Q, A> call =
               new GuardedCall<>(
-                  transport, descriptor, node.connections().startingStream(), node.loop());
+                  transport,
+                  descriptor,
+                  node.connections().startingStream(),
+                  node.loop(),
+                  shedding);
           for (Guard guard : guards) {
             if (!guard.admits(call, headers)) {
               return AbortableCall.ignoring();

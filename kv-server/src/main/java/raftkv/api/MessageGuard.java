@@ -87,6 +87,7 @@ final class MessageGuard {
       Q message = received.message();
       if (message != null) {
         passedOn = true;
+        call.onRequest();
         call.handler().onMessage(message);
       } else if (!call.isAborted()) {
         refuse(received.fault());

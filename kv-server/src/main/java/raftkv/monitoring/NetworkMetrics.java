@@ -18,6 +18,10 @@ final class NetworkMetrics {
     calls
         .calledMethods()
         .forEach(method -> text.durations(method.durations, method.durationLabels()));
+    text.histogram(
+            "raftkv_request_queue_seconds",
+            "How long client requests waited from their arrival until the node began to handle them.")
+        .durations(calls.queueWaits);
     text.counter("etcd_network_client_grpc_received_bytes_total", "Bytes of client requests.")
         .value(calls.traffic.receivedBytes());
     text.counter("etcd_network_client_grpc_sent_bytes_total", "Bytes of responses to clients.")

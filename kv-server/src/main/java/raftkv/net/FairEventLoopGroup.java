@@ -11,7 +11,7 @@ import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One event loop whose tasks cannot keep it from the network. Netty runs tasks for up to a second
+ * Event loops whose tasks cannot keep them from the network. Netty runs tasks for up to a second
  * before it polls again, so a stream on which each response triggers the next request would delay
  * heartbeats and every other client.
  */
@@ -19,8 +19,8 @@ final class FairEventLoopGroup extends MultiThreadIoEventLoopGroup {
 
   private static final long TASK_SLICE_NANOS = 2_000_000;
 
-  FairEventLoopGroup(ThreadFactory threads, IoHandlerFactory handlers) {
-    super(1, threads, handlers);
+  FairEventLoopGroup(int count, ThreadFactory threads, IoHandlerFactory handlers) {
+    super(count, threads, handlers);
   }
 
   /** gRPC registers each accepted connection again. It stays where the detector has put it. */

@@ -40,11 +40,13 @@ import raftkv.identity.CallerIdentity;
 import raftkv.net.http.HttpHandler;
 import raftkv.net.http.HttpLimits;
 import raftkv.net.http.HttpServer;
+import raftkv.net.inbound.ClientLane;
 import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.InboundLimits;
 import raftkv.net.inbound.Relay;
 import raftkv.ports.ConnectionLimit;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
@@ -107,6 +109,12 @@ public final class NettyLoop implements AutoCloseable {
   private final MultiThreadIoEventLoopGroup group;
   private final IoEventLoop thread;
   private final ClientLane lane;
+
+  /** The budget for received bytes of the loop, and that of all I/O threads together. */
+  private final long laneBytes;
+
+  private final List<ClientLane> ioLanes = new CopyOnWriteArrayList<>();
+  private int nextIoLane;
   private final Connections connections;
   private final InboundControl inbound;
   private final List<ClientInterceptor> interceptors = new CopyOnWriteArrayList<>();
@@ -149,9 +157,10 @@ public final class NettyLoop implements AutoCloseable {
         InboundLimits.of(
             memory.heapBytes(), memory.directBytes(), ChannelLimits.DEFAULT.messageBytes());
     this.group =
-        new FairEventLoopGroup(new DefaultThreadFactory(threadName, false), sockets.handler());
+        new FairEventLoopGroup(1, new DefaultThreadFactory(threadName, false), sockets.handler());
     this.thread = group.next();
-    this.lane = new ClientLane(thread);
+    this.laneBytes = MemoryPlan.queuedData(memory.directBytes()) / 2;
+    this.lane = new ClientLane(thread, laneBytes);
     RateLimitedLog warnings = new RateLimitedLog(thread.ticker()::nanoTime);
     this.tls = security == null ? null : new NodeTls(security, threadName + "-tls", warnings);
     this.inbound =
@@ -208,10 +217,19 @@ public final class NettyLoop implements AutoCloseable {
   /** Creates the client port's I/O threads, which are named with this prefix. Called once. */
   public Relay startIoThreads(String name) {
     var threads =
-        new MultiThreadIoEventLoopGroup(
+        new FairEventLoopGroup(
             ioThreads(), new DefaultThreadFactory(name, true), sockets.handler());
     ioGroup = threads;
-    return new Relay(inbound, thread, lane, threads);
+    for (int i = 0; i < threads.executorCount(); i++) {
+      ioLanes.add(new ClientLane(threads.next(), laneBytes / threads.executorCount()));
+    }
+    return new Relay(inbound, lane, ioLanes);
+  }
+
+  /** Spreads the client port's connections over the I/O threads. Called on the loop. */
+  private EventLoop newIoLoop() {
+    nextIoLane = (nextIoLane + 1) % ioLanes.size();
+    return ioLanes.get(nextIoLane).newLoop();
   }
 
   /**
@@ -220,12 +238,12 @@ public final class NettyLoop implements AutoCloseable {
    */
   public Supplier<ServerBuilder<?>> clientServer(InetSocketAddress address, HttpHandler handler) {
     HttpServer ownHttp = Check.present(http, "--port serves HTTP").forAnotherPort(handler);
-    MultiThreadIoEventLoopGroup threads = Check.present(ioGroup, "the I/O threads exist");
+    Check.that(!ioLanes.isEmpty(), "the I/O threads exist");
     return () ->
         builder(
             address,
             () -> {
-              ServerChannel listener = listener(ownHttp, threads::next);
+              ServerChannel listener = listener(ownHttp, this::newIoLoop);
               listener.attr(Connections.CLIENT_PORT).set(true);
               return listener;
             });

@@ -2,6 +2,7 @@ package raftkv.net;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
@@ -12,7 +13,6 @@ import io.grpc.netty.shaded.io.netty.channel.epoll.EpollChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Future;
-import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -21,6 +21,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.net.http.HttpLimits;
 import raftkv.net.http.HttpServer;
+import raftkv.net.inbound.ClientLane;
 import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.InboundControl;
 import raftkv.net.inbound.OnThread;
@@ -39,6 +40,9 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
   /** The start of a TLS ClientHello: the record type, and the major version. */
   private static final short TLS_HANDSHAKE = 0x1603;
+
+  /** Reads of up to 64 KiB each time that a socket is ready. Netty's default is 16. */
+  private static final int MAX_READS = 4;
 
   private static final String NOT_TLS =
       "HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
@@ -70,8 +74,9 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
   public void channelRead(ChannelHandlerContext listener, Object accepted) {
     Channel connection = (Channel) accepted;
     // gRPC's options would come too late: Netty keeps the allocator of the first read.
-    Ticker clock = listener.executor().ticker();
-    connection.config().setRecvByteBufAllocator(new TimedReads(clock::nanoTime));
+    connection
+        .config()
+        .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator().maxMessagesPerRead(MAX_READS));
     connection.pipeline().addLast(new FirstBytes(listener));
     var unused = firstLoop.get().register(connection);
   }
@@ -102,8 +107,19 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
+      startTimer(context);
+    }
+
+    private void startTimer(ChannelHandlerContext context) {
       long nanos = HttpLimits.CLIENTS.receive().toNanos();
-      Runnable close = () -> Dismissal.cutOff(context.channel());
+      Runnable close =
+          () -> {
+            if (ClientLane.isWaiting(context.channel())) {
+              startTimer(context);
+            } else {
+              Dismissal.cutOff(context.channel());
+            }
+          };
       timeout = context.executor().schedule(close, nanos, TimeUnit.NANOSECONDS);
     }
 
@@ -149,6 +165,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     private void serveHttp(HttpServer server, ChannelHandlerContext context) {
       enableKeepAlive(context.channel());
+      ClientLane.beginHttp1(context.channel());
       server.serve(context.channel());
       context.pipeline().remove(this);
       if (inputEnded) {

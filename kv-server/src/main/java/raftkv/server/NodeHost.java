@@ -207,6 +207,7 @@ final class NodeHost implements Platform.Host {
             List.of(
                 KvServices::of,
                 (server, shared) -> EtcdServices.of(server, shared, config.etcdVersion())));
+    netty.inbound().refuseEarly(EtcdServices.earlyRefusal(created.shedding(), monitoring.calls));
     netty.serveHttp(startup.dependencies().wallMillis(), gateway(created.methods(), requests));
     return created;
   }

@@ -53,9 +53,13 @@ final class EtcdLeasesTest {
     @Nullable Status status;
 
     Client(int requests) {
+      this(LongStream.rangeClosed(1, requests).toArray());
+    }
+
+    Client(long[] leases) {
       fixture.requests.leaseHandler = pending::add;
       call.start(this, new Metadata());
-      for (int id = 1; id <= requests; id++) {
+      for (long id : leases) {
         call.sendMessage(LeaseKeepAliveRequest.newBuilder().setID(id).build());
       }
       call.halfClose();
@@ -87,6 +91,21 @@ final class EtcdLeasesTest {
 
     assertThat(client.responses.stream().map(LeaseKeepAliveResponse::getID).toList())
         .isEqualTo(LongStream.rangeClosed(1, 5_000).boxed().toList());
+    assertThat(client.status.isOk()).isTrue();
+  }
+
+  @Test
+  void repeatsShareTheNextRenewalButNotTheOneInFlight() {
+    Client client = new Client(new long[] {7, 7, 7, 7});
+    client.call.request(4);
+    assertThat(pending).hasSize(1);
+
+    pending.remove().accept(RENEWED);
+    assertThat(client.responses).hasSize(1);
+    assertThat(pending).hasSize(1);
+
+    pending.remove().accept(RENEWED);
+    assertThat(client.responses).map(LeaseKeepAliveResponse::getTTL).containsOnly(9L).hasSize(4);
     assertThat(client.status.isOk()).isTrue();
   }
 

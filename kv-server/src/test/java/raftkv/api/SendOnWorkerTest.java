@@ -92,7 +92,7 @@ class SendOnWorkerTest {
             netty.executor(), (thread, failure) -> firstPartArrived.completeExceptionally(failure));
     var control =
         new Counted(Objects.requireNonNull(netty.connections().startingStream()), flushes);
-    var call = new GuardedCall<>(started, method, control, loop);
+    var call = new GuardedCall<>(started, method, control, loop, new Shedding(loop::nowNanos));
     call.request(1);
     return new ServerCall.Listener<>() {
       @Override

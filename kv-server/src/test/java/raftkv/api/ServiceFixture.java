@@ -125,7 +125,13 @@ final class ServiceFixture implements AutoCloseable {
     UserService users = new UserService(service, machine, authenticator, () -> null);
     shared =
         new ApiServer.Shared(
-            service, errors, watches, layer.locks(), users, new ApiServer.OpenCalls());
+            service,
+            errors,
+            watches,
+            layer.locks(),
+            users,
+            new ApiServer.OpenCalls(),
+            new Shedding(loop::nowNanos));
     List<ApiServer.Api> apis =
         List.of(
             KvServices.of(node, shared),

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.net.inbound.ClientLane;
 
 /**
  * A crowd of connections becomes ready at once, and each takes a millisecond. A timer counts how
@@ -114,10 +115,11 @@ class ClientLaneTest {
   private void connect(boolean usesEpoll) throws Exception {
     group =
         new FairEventLoopGroup(
+            1,
             new DefaultThreadFactory("lane"),
             usesEpoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     Channel listener = usesEpoll ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-    listener.pipeline().addLast(new Acceptor(new ClientLane(group.next())));
+    listener.pipeline().addLast(new Acceptor(new ClientLane(group.next(), 1 << 20)));
     group.register(listener).get();
     listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)).get();
     int port = ((InetSocketAddress) listener.localAddress()).getPort();

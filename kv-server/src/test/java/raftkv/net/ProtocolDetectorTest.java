@@ -10,6 +10,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.ByteToMessageDecoder;
@@ -107,7 +108,9 @@ class ProtocolDetectorTest {
   @Test
   void http1StreamsCountAgainstTheNodesLimit() {
     List<Http1Call> calls =
-        Stream.generate(() -> new Http1Call(inbound, () -> {})).limit(5).toList();
+        Stream.generate(() -> new Http1Call(inbound, new EmbeddedChannel(), () -> {}))
+            .limit(5)
+            .toList();
     calls.subList(0, 4).forEach(call -> assertThat(call.admit(CallKind.LONG_LIVED, null)).isNull());
 
     assertThat(calls.get(4).admit(CallKind.LONG_LIVED, null)).contains("this node allows 4");

@@ -20,7 +20,7 @@ import raftkv.raft.NodeId;
  * repeats back off, or they would keep a slow leader slow. Owned by the loop.
  */
 final class LeaseForwarder {
-  /** The first repeat is early, because a new leader ignores requests until its clock runs. */
+  /** A new leader ignores requests until its clock runs, so it gets early repeats. */
   private static final long FIRST_PAUSE_NANOS = 100_000_000L;
 
   private static final long MAX_PAUSE_NANOS = 1_000_000_000L;
@@ -47,6 +47,9 @@ final class LeaseForwarder {
   /** The term whose leader has got the requests in flight; 0 if they have to be sent again. */
   private long sentInTerm;
 
+  /** Whether that leader has responded on this link. From then on, it is slow rather than deaf. */
+  private boolean hasResponded;
+
   LeaseForwarder(NodeContext context, NodePorts ports, LongSupplier random) {
     this.context = context;
     this.ports = ports;
@@ -62,8 +65,9 @@ final class LeaseForwarder {
     inFlight.remove(call.number);
   }
 
-  /** The call that was sent with this number, or null if it no longer waits. */
-  @Nullable LeaseCall find(long number) {
+  /** Takes note of a response. Returns its call, or null if that no longer waits. */
+  @Nullable LeaseCall onResponse(NodeId from, long number) {
+    hasResponded |= from.equals(context.raft.leader());
     return inFlight.get(number);
   }
 
@@ -86,6 +90,7 @@ final class LeaseForwarder {
       sentInTerm = 0;
     } else if (sentInTerm != context.raft.term()) {
       sentInTerm = context.raft.term();
+      hasResponded = false;
       inFlight.values().forEach(call -> send(call, FIRST_PAUSE_NANOS));
     }
     while (!queued.isEmpty() && inFlight.size() < window()) {
@@ -96,7 +101,7 @@ final class LeaseForwarder {
       }
       call.number = ++lastNumber;
       inFlight.put(call.number, call);
-      send(call, FIRST_PAUSE_NANOS);
+      send(call, hasResponded ? MAX_PAUSE_NANOS : FIRST_PAUSE_NANOS);
     }
     if (!inFlight.isEmpty() && !resendScheduled) {
       resendScheduled = true;

@@ -174,8 +174,8 @@ public final class LeaseRouter {
   }
 
   /** Completes a forwarded request with the leader's response. */
-  public void onAnswer(PeerMessage.LeaseAnswer reply) {
-    LeaseCall call = forwarder.find(reply.question());
+  public void onAnswer(NodeId from, PeerMessage.LeaseAnswer reply) {
+    LeaseCall call = forwarder.onResponse(from, reply.question());
     if (call == null) {
       return;
     }

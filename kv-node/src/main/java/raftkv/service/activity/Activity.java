@@ -120,10 +120,12 @@ public final class Activity {
   }
 
   /** Starts to measure a request, unless it is the server's own. */
-  public void begin(Measurement request, Operation operation, Credentials caller) {
+  public void begin(
+      Measurement request, Operation operation, Credentials caller, long queuedNanos) {
     if (isCounted(caller)) {
       request.operation = operation;
-      request.startNanos = loop.nowNanos();
+      request.startNanos = loop.nowNanos() - queuedNanos;
+      request.queuedNanos = queuedNanos;
     }
   }
 

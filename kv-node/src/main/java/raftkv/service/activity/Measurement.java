@@ -16,6 +16,7 @@ public class Measurement {
   Activity.@Nullable Operation operation;
 
   long startNanos;
+  long queuedNanos;
   long keys;
   long requestBytes;
   long responseBytes;

@@ -135,6 +135,7 @@ final class SlowLog {
   private static String describe(Measurement request, Credentials caller, long took, long work) {
     AuditLog.Subject call = caller.subject();
     return ("took=" + millis(took) + " work=" + millis(work) + " waited=" + millis(took - work))
+        + (request.queuedNanos < MIN_CAUSE_NANOS ? "" : " queued=" + millis(request.queuedNanos))
         + (" method=" + call.method())
         + (request.refusal == null ? "" : " error=" + request.refusal)
         + (call.user().isEmpty()

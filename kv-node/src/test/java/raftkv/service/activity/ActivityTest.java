@@ -62,7 +62,7 @@ class ActivityTest {
 
   private Runnable begin(Caller caller, KeyRange range, long keys) {
     Measurement request = new Measurement();
-    activity.begin(request, Operation.READ, caller);
+    activity.begin(request, Operation.READ, caller, 0);
     request.setRange(range);
     request.touch(keys);
     return () -> activity.end(request, caller, 0, 0, null);
@@ -205,13 +205,23 @@ class ActivityTest {
     assertThat(log).isEmpty();
 
     Measurement refused = new Measurement();
-    activity.begin(refused, Operation.WRITE, at("victim"));
+    activity.begin(refused, Operation.WRITE, at("victim"), 0);
     take(100, () -> activity.end(refused, at("victim"), 0, 0, Refusal.overloaded("test")));
     loop.advance(SlowLog.INTERVAL_NANOS);
     assertThat(log)
         .singleElement()
         .asString()
         .contains("1 took", "no request to this node did much work", "error=OVERLOADED");
+  }
+
+  @Test
+  void theWaitBeforeTheRequestLayerCounts() {
+    Measurement request = new Measurement();
+    activity.begin(request, Operation.READ, at("victim"), 2_000_000_000);
+    take(1, () -> activity.end(request, at("victim"), 0, 0, null));
+    loop.advance(SlowLog.INTERVAL_NANOS);
+
+    assertThat(log).singleElement().asString().contains("took=2001.0ms", " queued=2000.0ms ");
   }
 
   @Test

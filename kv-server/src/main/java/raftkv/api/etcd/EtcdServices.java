@@ -1,11 +1,20 @@
 package raftkv.api.etcd;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.StatusRuntimeException;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import raftkv.api.ApiServer;
+import raftkv.api.CallMetrics;
 import raftkv.api.LeaderGuard;
+import raftkv.api.Shedding;
+import raftkv.errors.Refusal;
+import raftkv.net.inbound.EarlyRefusal;
+import raftkv.proto.etcd.KVGrpc;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
@@ -28,6 +37,27 @@ public final class EtcdServices {
             new LockCalls(node, shared.locks()).bindService(),
             new ElectionCalls(node, shared.locks()).bindService());
     return new ApiServer.Api(services, EtcdErrors::of);
+  }
+
+  /** Sheds calls before gRPC sees them. */
+  public static EarlyRefusal earlyRefusal(Shedding shedding, CallMetrics metrics) {
+    Map<String, MethodDescriptor<?, ?>> byPath = new HashMap<>();
+    for (MethodDescriptor<?, ?> method : KVGrpc.getServiceDescriptor().getMethods()) {
+      if (Shedding.isJudgedEarly(method)) {
+        byPath.put("/" + method.getFullMethodName(), method);
+      }
+    }
+    StatusRuntimeException error = EtcdErrors.of(Refusal.shed());
+    EarlyRefusal.Rule rule =
+        (path, queuedNanos, remainingNanos) -> {
+          MethodDescriptor<?, ?> method = byPath.get(path);
+          if (method == null || shedding.admit(queuedNanos, remainingNanos)) {
+            return false;
+          }
+          metrics.countRefused(method, error.getStatus(), queuedNanos);
+          return true;
+        };
+    return new EarlyRefusal(rule, Shedding.MIN_QUEUED_NANOS, error);
   }
 
   private static List<ServerServiceDefinition> guarded(

@@ -27,8 +27,14 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   /** The maximum number of requests of a stream whose responses are not sent yet. */
   private static final int WINDOW = 512;
 
-  /** Above this many renewals in flight on the node, each stream has one at a time. */
+  /** Above this many requests on the node, each stream has a narrow window. */
   private static final int NODE_WINDOW = 2_048;
+
+  /**
+   * Enough for the repeats of one lease during its TTL. Left unread, they would not share a
+   * renewal. A second lease ends the reading sooner.
+   */
+  private static final int NARROW_WINDOW = 32;
 
   /** A response, including the transport's objects for it, which outweigh its 50 bytes. */
   private static final int RESPONSE_BYTES = 256;
@@ -112,7 +118,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     if (ended) {
       return;
     }
-    boolean hasSpace = window.size() < (node.open.renewals < NODE_WINDOW ? WINDOW : 1);
+    boolean hasSpace =
+        node.open.renewals < NODE_WINDOW
+            ? window.size() < WINDOW
+            : window.size() < NARROW_WINDOW && renewals.inFlight() <= 1;
     if (halfClosed && window.isEmpty()) {
       end();
       responses.onCompleted();

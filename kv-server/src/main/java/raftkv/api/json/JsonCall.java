@@ -81,7 +81,7 @@ final class JsonCall<Q, A> extends ServerCall<Q, A> implements Exchange.Listener
         node.metrics()
             .newServerStreamTracer(
                 endpoint.method().getMethodDescriptor().getFullMethodName(), headers.metadata());
-    this.admission = new Http1Call(node.inbound(), exchange::abort);
+    this.admission = new Http1Call(node.inbound(), exchange.channel(), exchange::abort);
     this.response = new JsonResponse(exchange, node.worker(), endpoint.streamsResponses());
   }
 

@@ -2,10 +2,8 @@ package raftkv.api.kv;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
-import com.google.rpc.Status;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
@@ -13,15 +11,16 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Call;
 import raftkv.api.CallMetrics;
 import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
+import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
@@ -144,15 +143,6 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
         "too many calls in one message: " + count + "; the limit is " + StreamBudget.MAX_CALLS);
   }
 
-  private long answerBy(PipelineCall call, long now) {
-    long timeoutMs = Integer.toUnsignedLong(call.getTimeoutMs());
-    long answerBy =
-        timeoutMs == 0
-            ? now + RequestDeadline.DEFAULT_NANOS
-            : RequestDeadline.answerBy(now, timeoutMs * MILLISECOND);
-    return Math.min(answerBy, endNanos);
-  }
-
   private void begin(PipelineFrame.Unparsed unparsed, long now) {
     int size = unparsed.bytes().size();
     PipelineCall call;
@@ -168,19 +158,26 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       InvalidRequest missing = new InvalidRequest("CALL_MISSING", "call", "call is not set");
       refuse(call.getId(), size, pipelines.errors().invalid(missing));
     } else {
-      begin(method, call, size, answerBy(call, now));
+      begin(method, call, size, now);
     }
   }
 
   private <Q extends MessageLite, A extends MessageLite> void begin(
-      DataMethod<Q, A> method, PipelineCall call, int requestBytes, long answerBy) {
+      DataMethod<Q, A> method, PipelineCall call, int requestBytes, long now) {
+    long timeoutNanos = Integer.toUnsignedLong(call.getTimeoutMs()) * MILLISECOND;
+    long remaining = timeoutNanos - guarded.queuedNanos();
+    long answerBy =
+        timeoutNanos == 0
+            ? now + RequestDeadline.DEFAULT_NANOS
+            : RequestDeadline.answerBy(now, remaining);
     Reply<A> reply =
         new Reply<>(
             method.descriptor,
             call.getId(),
             requestBytes,
             (answer, response) -> method.addTo(response, answer));
-    data.begin(method, method.requestOf(call), answerBy, reply);
+    reply.isShed = timeoutNanos != 0 && !guarded.admitRequest(remaining);
+    data.begin(method, method.requestOf(call), Math.min(answerBy, endNanos), reply);
   }
 
   private void refuse(long id, int requestBytes, StatusRuntimeException why) {
@@ -207,7 +204,9 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     private final long id;
     private final int requestBytes;
     private final BiConsumer<PipelineAnswer.Builder, T> setter;
+    private final long queuedNanos = guarded.queuedNanos();
     private @Nullable Allowance allowance;
+    private boolean isShed;
 
     Reply(
         @Nullable MethodDescriptor<?, ?> method,
@@ -235,10 +234,24 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     }
 
     @Override
+    protected void sendRefusal(
+        Refusal refusal, Function<Refusal, StatusRuntimeException> translation) {
+      if (refusal.isShed()) {
+        send(pipelines.shedError(refusal, translation));
+      } else {
+        super.sendRefusal(refusal, translation);
+      }
+    }
+
+    @Override
     protected void sendError(StatusRuntimeException thrown) {
-      Status status = Objects.requireNonNull(StatusProto.fromThrowable(thrown), "status");
-      PipelineAnswer answer = PipelineAnswer.newBuilder().setId(id).setError(status).build();
-      count(thrown.getStatus());
+      send(Pipelines.CallError.of(thrown));
+    }
+
+    private void send(Pipelines.CallError error) {
+      PipelineAnswer answer =
+          PipelineAnswer.newBuilder().setId(id).setError(error.message()).build();
+      count(error.status());
       answered(requestBytes, new Response(answer, allowance));
     }
 
@@ -246,6 +259,16 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       if (metrics != null && method != null) {
         metrics.countPipelined(method, status, startNanos);
       }
+    }
+
+    @Override
+    public long queuedNanos() {
+      return queuedNanos;
+    }
+
+    @Override
+    public boolean isShed() {
+      return isShed;
     }
 
     @Override

@@ -1,13 +1,18 @@
 package raftkv.api.kv;
 
-import io.grpc.Context;
-import io.grpc.Deadline;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Errors;
 import raftkv.api.GuardedCall;
@@ -21,6 +26,19 @@ import raftkv.proto.kv.v1.PipelineResponse;
  * Owned by the loop.
  */
 final class Pipelines {
+  /** The error of one call, for the metrics and for its answer. */
+  record CallError(Status status, com.google.rpc.Status message) {
+    static CallError of(StatusRuntimeException thrown) {
+      return new CallError(
+          thrown.getStatus(), Objects.requireNonNull(StatusProto.fromThrowable(thrown), "status"));
+    }
+  }
+
+  private record Wording(
+      Function<Refusal, StatusRuntimeException> translation, Refusal.Fate fate) {}
+
+  /** One for reads, and one for each outcome of a write. */
+  private final Map<Wording, CallError> shedErrors = new HashMap<>();
 
   private final Requests requests;
   private final DataRequests data;
@@ -52,10 +70,16 @@ final class Pipelines {
   /** Returns the deadline of the stream, if its client set one. */
   private long endNanos() {
     long now = requests.nowNanos();
-    Deadline deadline = Context.current().getDeadline();
-    return deadline == null
+    OptionalLong remaining = GuardedCall.current().remainingNanos();
+    return remaining.isEmpty()
         ? Long.MAX_VALUE
-        : RequestDeadline.endOfStream(now, deadline.timeRemaining(TimeUnit.NANOSECONDS));
+        : RequestDeadline.endOfStream(now, remaining.getAsLong());
+  }
+
+  /** Building this error for each call would cost more than serving the call. */
+  CallError shedError(Refusal shed, Function<Refusal, StatusRuntimeException> translation) {
+    return shedErrors.computeIfAbsent(
+        new Wording(translation, shed.fate()), first -> CallError.of(translation.apply(shed)));
   }
 
   void closed(PipelineStream stream) {

@@ -23,6 +23,7 @@ import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.inbound.ClientLane;
 import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.Http1Reservation;
 import raftkv.raft.Check;
@@ -268,7 +269,7 @@ final class HttpConnection extends ChannelDuplexHandler implements Dismissal.Pro
 
   /** Enforces the time limits. A call that has nothing to send may stay open indefinitely. */
   void checkTimeouts() {
-    if (paused || (exchange != null && writer().isDrained())) {
+    if (paused || ClientLane.isWaiting(channel) || (exchange != null && writer().isDrained())) {
       restartTimer();
       return;
     }
@@ -300,14 +301,14 @@ final class HttpConnection extends ChannelDuplexHandler implements Dismissal.Pro
 
   @Override
   public boolean hasCalls() {
-    return exchange != null || receiving;
+    return exchange != null || receiving || ClientLane.isWaiting(channel);
   }
 
   /** Closes gracefully, as gRPC's handler does: the current request still gets its response. */
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise closed) {
     keepAlive = false;
-    if (!hasCalls()) {
+    if (exchange == null && !receiving) {
       var unused = context.close(closed);
     } else {
       var unused = channel.closeFuture().addListener(done -> closed.trySuccess());

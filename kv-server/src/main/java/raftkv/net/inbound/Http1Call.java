@@ -1,5 +1,6 @@
 package raftkv.net.inbound;
 
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
@@ -10,12 +11,15 @@ public final class Http1Call implements StartingCall {
 
   private final InboundControl node;
   private final Runnable reset;
+  private final long queuedNanos;
   private final CallCounts counts = new CallCounts();
   private Runnable onProgress = () -> {};
   private @Nullable CallKind counted;
 
   /** Creates the call; {@code reset} closes its connection. */
-  public Http1Call(InboundControl node, Runnable reset) {
+  public Http1Call(InboundControl node, Channel connection, Runnable reset) {
+    this.queuedNanos =
+        connection.eventLoop().ticker().nanoTime() - ConnectionLoop.arrivalNanos(connection);
     this.node = node;
     this.reset = reset;
   }
@@ -52,6 +56,16 @@ public final class Http1Call implements StartingCall {
   /** Reports that the client has consumed data. */
   public void progressed() {
     onProgress.run();
+  }
+
+  @Override
+  public long startDelayNanos() {
+    return queuedNanos;
+  }
+
+  @Override
+  public long queuedNanos() {
+    return queuedNanos;
   }
 
   /** A JSON response is sent only when it is complete. */

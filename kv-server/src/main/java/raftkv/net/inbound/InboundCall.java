@@ -74,7 +74,14 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   /** Whether the budget knows this call. Most calls are too small to involve it. */
   private boolean budgeted;
 
-  InboundCall(InboundControl node, InboundConnection connection, Http2Stream stream) {
+  private final long startDelayNanos;
+
+  /** When the last complete message had arrived. */
+  private long arrivalNanos;
+
+  InboundCall(
+      InboundControl node, InboundConnection connection, Http2Stream stream, long startDelayNanos) {
+    this.startDelayNanos = startDelayNanos;
     this.node = node;
     this.connection = connection;
     this.stream = stream;
@@ -99,6 +106,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   /** Handles a DATA frame of a call that has not ended. */
   void receive(ByteBuf data, boolean last) throws Http2Exception {
     if (kind == CallKind.MEMBER) {
+      arrivalNanos = connection.arrivalNanos();
       onMemberData.accept(data.readableBytes());
       connection.deliver(stream, data, last);
       return;
@@ -183,6 +191,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     }
     if (messages.isReadable()) {
       onOversized = null;
+      arrivalNanos = connection.arrivalNanos();
     }
     reject = null;
     if (reservation == Reservation.RECEIVING) {
@@ -260,6 +269,10 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
       // The grant is still on its way from another thread.
       return;
     }
+    if (reservation == Reservation.RECEIVING && connection.isWaiting()) {
+      // The rest of the request may be in this node's own queue.
+      return;
+    }
     if (receivedBytes >= bytesDueAtNextCheck) {
       bytesDueAtNextCheck = receivedBytes + MIN_PROGRESS_BYTES;
     } else if (reservation == Reservation.RECEIVING) {
@@ -309,6 +322,20 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   @Override
   public void onOversizedRequest(Consumer<String> action) {
     onOversized = action;
+  }
+
+  @Override
+  public long startDelayNanos() {
+    return startDelayNanos;
+  }
+
+  long arrivalNanos() {
+    return arrivalNanos;
+  }
+
+  @Override
+  public long queuedNanos() {
+    return connection.nowNanos() - arrivalNanos;
   }
 
   /** The client has consumed part of the responses. */

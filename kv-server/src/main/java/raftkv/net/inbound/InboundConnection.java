@@ -57,6 +57,9 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     handler.connection().addListener(connection.new StreamEnds());
     connection.setWindow(handler.connection().connectionStream(), FULL_WINDOW_BYTES, false);
     context.pipeline().addBefore(context.name(), null, new Silence());
+    if (context.channel().eventLoop() instanceof ConnectionLoop loop) {
+      context.pipeline().addBefore(context.name(), null, loop.beginHttp2());
+    }
     Dismissal.register(context.channel(), connection);
   }
 
@@ -68,7 +71,20 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
 
   @Override
   public boolean hasCalls() {
-    return !calls.isEmpty();
+    return !calls.isEmpty() || isWaiting();
+  }
+
+  /** Whether the client has sent bytes that this node has not handled yet. */
+  boolean isWaiting() {
+    return ClientLane.isWaiting(context.channel());
+  }
+
+  long arrivalNanos() {
+    return ConnectionLoop.arrivalNanos(context.channel());
+  }
+
+  long nowNanos() {
+    return context.executor().ticker().nanoTime();
   }
 
   @Override
@@ -84,7 +100,11 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
       throws Http2Exception {
     Http2Stream stream = http2.stream(id);
     if (stream.getProperty(callKey) == null) {
-      InboundCall call = new InboundCall(node, this, stream);
+      long queuedNanos = nowNanos() - arrivalNanos();
+      if (stream.isHeadersSent() || refuseIfLate(id, headers, queuedNanos)) {
+        return;
+      }
+      InboundCall call = new InboundCall(node, this, stream, queuedNanos);
       stream.setProperty(callKey, call);
       InboundControl.STARTING.set(call);
     }
@@ -93,6 +113,19 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     } finally {
       InboundControl.STARTING.set(null);
     }
+  }
+
+  /** gRPC never sees a refused stream, and its data is discarded. */
+  private boolean refuseIfLate(int id, Http2Headers headers, long queuedNanos) {
+    EarlyRefusal refusal = node.earlyRefusal;
+    if (refusal == null || !refusal.refuses(headers, queuedNanos)) {
+      return false;
+    }
+    var unused =
+        handler
+            .encoder()
+            .writeHeaders(context, id, refusal.trailers, 0, true, context.newPromise());
+    return true;
   }
 
   /** Returns the number of bytes consumed; gRPC reports those of a message when it is read. */
@@ -190,7 +223,7 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     }
     // Otherwise Netty would reset the stream, for the data that it can no longer send.
     stream.resetSent().close();
-    Dismissal.begin(context.channel(), self -> calls.hasShortCalls());
+    Dismissal.begin(context.channel(), self -> calls.hasShortCalls() || isWaiting());
   }
 
   /** Sends bytes on a stream, bypassing gRPC, and runs {@code written} unless it ends first. */

@@ -26,6 +26,8 @@ public final class InboundControl {
   /** The call whose headers this thread is handling at this moment. */
   static final ThreadLocal<@Nullable StartingCall> STARTING = new ThreadLocal<>();
 
+  volatile @Nullable EarlyRefusal earlyRefusal;
+
   // Guarded by this.
   private final CallCounts calls = new CallCounts();
   private long wideWindows;
@@ -39,6 +41,11 @@ public final class InboundControl {
     this.limits = limits;
     this.budget = new InboundBudget(limits);
     this.dropped = dropped;
+  }
+
+  /** Lets this refusal see each call before gRPC does. */
+  public void refuseEarly(EarlyRefusal refusal) {
+    earlyRefusal = refusal;
   }
 
   /** A handler for a new connection, to be placed after TLS and before gRPC. */

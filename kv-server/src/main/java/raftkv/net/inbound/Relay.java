@@ -2,13 +2,14 @@ package raftkv.net.inbound;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
-import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executor;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.ObjLongConsumer;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
@@ -25,9 +26,9 @@ import raftkv.raft.Check;
  *               &lt;--responses, status, demand, reset-------
  * </pre>
  *
- * <p>Tasks cross in batches, with one wake-up each, and keep their order. An I/O thread waits while
- * the loop is too far behind, which leaves further requests in the sockets. The loop never waits
- * for an I/O thread: what it sends is bounded by the open calls and the outbound budget.
+ * <p>Tasks cross in batches, with one wake-up each, and keep their order. An I/O thread gives its
+ * connections no turns while the loop is behind, so further requests wait in its {@link
+ * ClientLane}. What the loop sends is bounded by the open calls and the outbound budget.
  */
 public final class Relay {
   /** What an event counts besides the bytes of its request. */
@@ -42,8 +43,13 @@ public final class Relay {
   /** What all I/O threads may have handed to the loop: some milliseconds of its work. */
   private static final int MAX_PENDING_BYTES = 8 * BATCH_BYTES;
 
-  /** How often a waiting I/O thread checks whether the node is being closed. */
-  private static final long WAIT_MILLIS = 50;
+  /**
+   * A loop that is short of CPU needs seconds for that, and nothing is shed or takes turns here. So
+   * once a batch has waited this long, its thread may have only about 20 calls pending.
+   */
+  private static final long LATE_NANOS = 20_000_000;
+
+  private static final int MAX_LATE_BYTES = BATCH_BYTES / 8;
 
   private static final Logger LOG = LogManager.getLogger(Relay.class);
 
@@ -62,26 +68,15 @@ public final class Relay {
 
   private final InboundControl inbound;
   private final OnThread loop;
-  private final Executor lane;
-  private final Map<EventExecutor, Link> links = new HashMap<>();
+  private final ClientLane lane;
+  private final Map<ClientLane, Link> links = new HashMap<>();
 
-  /** Written under this object's lock. */
-  private volatile long pendingBytes;
-
-  /**
-   * Creates the queues.
-   *
-   * @param lane runs clients' work between the node's own; called on the loop
-   */
-  public Relay(
-      InboundControl inbound,
-      EventExecutor loop,
-      Executor lane,
-      Iterable<EventExecutor> ioThreads) {
+  /** Creates the queues between the loop's lane and those of the I/O threads. */
+  public Relay(InboundControl inbound, ClientLane lane, List<ClientLane> ioLanes) {
     this.inbound = inbound;
-    this.loop = new OnThread(loop);
+    this.loop = new OnThread(lane.thread);
     this.lane = lane;
-    ioThreads.forEach(thread -> links.put(thread, new Link(new OnThread(thread))));
+    ioLanes.forEach(each -> links.put(each, new Link(each, MAX_PENDING_BYTES / ioLanes.size())));
   }
 
   /**
@@ -96,28 +91,11 @@ public final class Relay {
         (transport, headers) -> {
           InboundCall stream =
               (InboundCall) Check.present(inbound.startingStream(), "calls start at their headers");
-          Link link = Check.present(links.get(stream.connection.thread()), "this is an I/O thread");
+          ClientLane own = ((ConnectionLoop) stream.connection.thread()).lane;
+          Link link = Check.present(links.get(own), "this is an I/O thread");
           return new RelayedCall<>(method, transport, stream, link, isUnary)
               .start(inbound, kind, headers);
         });
-  }
-
-  private synchronized void addPending(long bytes) {
-    boolean wasFull = pendingBytes > MAX_PENDING_BYTES;
-    pendingBytes += bytes;
-    if (wasFull && pendingBytes <= MAX_PENDING_BYTES) {
-      notifyAll();
-    }
-  }
-
-  private synchronized void awaitLoop() {
-    try {
-      while (pendingBytes > MAX_PENDING_BYTES && !loop.thread().isShuttingDown()) {
-        wait(WAIT_MILLIS);
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private static void runAll(List<Runnable> tasks) {
@@ -135,34 +113,55 @@ public final class Relay {
   final class Link {
     private final Batch toLoop;
     private final Batch toIo;
+    private final Runnable resume;
+    private final long maxPendingBytes;
+    private final AtomicLong pendingBytes = new AtomicLong();
 
-    private Link(OnThread io) {
+    /** When each of the pending batches was handed over. */
+    private final Queue<Long> pendingSince = new ConcurrentLinkedQueue<>();
+
+    private Link(ClientLane own, long maxPendingBytes) {
+      OnThread io = new OnThread(own.thread);
+      this.maxPendingBytes = maxPendingBytes;
+      this.resume = () -> io.later(own::wake);
       this.toLoop = new Batch(io, this::handToLoop);
       this.toIo = new Batch(loop, (tasks, bytes) -> io.later(() -> runAll(tasks)));
+      io.later(() -> own.holdTurnsWhile(this::isLoopBehind));
+    }
+
+    private boolean isLoopBehind() {
+      long bytes = pendingBytes.get();
+      Long oldest = bytes > MAX_LATE_BYTES ? pendingSince.peek() : null;
+      return oldest != null && (bytes > maxPendingBytes || nowNanos() - oldest > LATE_NANOS);
     }
 
     private void handToLoop(List<Runnable> tasks, long bytes) {
-      addPending(bytes);
+      pendingSince.add(nowNanos());
+      pendingBytes.addAndGet(bytes);
       Runnable all =
           () -> {
             runAll(tasks);
-            addPending(-bytes);
+            pendingSince.remove();
+            if (pendingBytes.getAndAdd(-bytes) > MAX_LATE_BYTES) {
+              resume.run();
+            }
           };
       loop.later(() -> lane.execute(all));
     }
 
-    /** Passes on an event whose number the open calls bound. Never blocks. On the I/O thread. */
+    /** Passes on an event. On the I/O thread. */
     void toLoop(Runnable event) {
-      toLoop.add(event, EVENT_BYTES);
+      toLoop(event, 0);
     }
 
-    /** Passes on what a client can send without end, and may wait. On the I/O thread. */
-    void toLoopPaced(Runnable event, int requestBytes) {
+    /** The same for an event that holds a request or its headers. */
+    void toLoop(Runnable event, int requestBytes) {
       toLoop.add(event, EVENT_BYTES + requestBytes);
-      if (pendingBytes > MAX_PENDING_BYTES) {
-        toLoop.handOver();
-        awaitLoop();
-      }
+    }
+
+    /** The time on the clock by which requests are dated. */
+    long nowNanos() {
+      return lane.clock.nanoTime();
     }
 
     /** Runs a task on the I/O thread. On the loop. */

@@ -69,8 +69,10 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
   private final Context context = Context.current();
   private final Attributes attributes;
   private final ByteBufAllocator allocator;
+  private final long startDelayNanos;
 
-  private final ArrayDeque<InputStream> requests = new ArrayDeque<>(1);
+  private final ArrayDeque<Arrived> requests = new ArrayDeque<>(1);
+  private long arrivalNanos;
   private Listener<Q> handler = AbortableCall.ignoring();
   private @Nullable String exceeded;
   private @Nullable Runnable reject;
@@ -101,12 +103,13 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     this.isUnary = isUnary;
     this.attributes = call.getAttributes();
     this.allocator = stream.connection.allocator();
+    this.startDelayNanos = stream.startDelayNanos();
   }
 
   /** Counts the call, and sends it to the loop. Called on the I/O thread. */
   Listener<InputStream> start(InboundControl inbound, CallKind kind, Metadata headers) {
     String verdict = transport.open(kind);
-    link.toLoopPaced(() -> startHandler(inbound, verdict, headers), HEADER_BYTES);
+    link.toLoop(() -> startHandler(inbound, verdict, headers), HEADER_BYTES);
     transport.askForMore();
     return transport;
   }
@@ -130,7 +133,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     }
   }
 
-  private void onRequest(InputStream request) {
+  private void onRequest(Arrived request) {
     requests.add(request);
     deliver();
   }
@@ -144,7 +147,9 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     isDelivering = true;
     while (demand > 0 && !requests.isEmpty() && !hasEnded) {
       demand--;
-      InputStream request = requests.remove();
+      Arrived next = requests.remove();
+      arrivalNanos = next.nanos;
+      InputStream request = next.request.open();
       callHandler(() -> handler.onMessage(getMethodDescriptor().parseRequest(request)));
     }
     isDelivering = false;
@@ -291,6 +296,16 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     onOversized = action;
   }
 
+  @Override
+  public long startDelayNanos() {
+    return startDelayNanos;
+  }
+
+  @Override
+  public long queuedNanos() {
+    return link.nowNanos() - arrivalNanos;
+  }
+
   /** A response crosses only when it is complete. */
   @Override
   public void flush() {}
@@ -332,7 +347,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     /** Returns null if the call is admitted, otherwise the limit that it exceeds. */
     @Nullable String open(CallKind kind) {
       call.setOnReadyThreshold(1);
-      stream.onProgress(() -> link.toLoopPaced(() -> onProgress.run(), 0));
+      stream.onProgress(() -> link.toLoop(() -> onProgress.run()));
       stream.onOversizedRequest(
           why -> link.toLoop(() -> callHandler(() -> onOversized.accept(why))));
       return stream.admit(
@@ -351,7 +366,8 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     public void onMessage(InputStream message) {
       Request request = Request.of(message);
       int bytes = request.bytes.length;
-      link.toLoopPaced(() -> onRequest(request.open()), bytes);
+      Arrived arrived = new Arrived(request, stream.arrivalNanos());
+      link.toLoop(() -> onRequest(arrived), bytes);
       if (hasOneRequest) {
         return;
       }
@@ -420,6 +436,8 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
       link.toLoop(() -> onEnd(false));
     }
   }
+
+  private record Arrived(Request request, long nanos) {}
 
   /** The bytes of a request, or the reason why they could not be decompressed. */
   private static final class Request {

@@ -1,0 +1,55 @@
+package raftkv.api;
+
+import io.grpc.MethodDescriptor;
+import java.util.function.LongSupplier;
+import raftkv.proto.etcd.KVGrpc;
+
+/**
+ * Decides when the node refuses calls that have waited in its queue (ADR 132). Serving them in
+ * order would spend all its time on calls whose clients are about to give up.
+ *
+ * <pre>
+ *   serving ---a call has expired in the queue---&gt; shedding: refuses each call that has
+ *           &lt;------no refusal for a second-------            spent half of its time there
+ * </pre>
+ *
+ * <p>So a burst that finishes in time sees no refusal. Thread-safe.
+ */
+public final class Shedding {
+  /** A shorter wait is no overload, however short the call's deadline is. */
+  public static final long MIN_QUEUED_NANOS = 100_000_000;
+
+  static final long CALM_NANOS = 1_000_000_000;
+
+  private final LongSupplier clock;
+  private volatile long endNanos;
+
+  Shedding(LongSupplier clock) {
+    this.clock = clock;
+    this.endNanos = clock.getAsLong();
+  }
+
+  /**
+   * Whether calls of the method are shed before they are parsed. Those of etcd's service KV have no
+   * identity, so NOT_APPLIED is true of each. A write of {@code kv.v1} may be a retry (safety rule
+   * 3.3).
+   */
+  public static boolean isJudgedEarly(MethodDescriptor<?, ?> method) {
+    return KVGrpc.SERVICE_NAME.equals(method.getServiceName())
+        && method.getType() == MethodDescriptor.MethodType.UNARY;
+  }
+
+  /** Takes note of a call with a deadline that leaves the queue. Returns whether it is served. */
+  public boolean admit(long queuedNanos, long remainingNanos) {
+    if (queuedNanos < MIN_QUEUED_NANOS
+        || queuedNanos < remainingNanos) {
+      return true;
+    }
+    long now = clock.getAsLong();
+    if (remainingNanos > 0 && now - endNanos >= 0) {
+      return true;
+    }
+    endNanos = now + CALM_NANOS;
+    return false;
+  }
+}

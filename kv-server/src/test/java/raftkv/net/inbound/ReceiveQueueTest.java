@@ -1,0 +1,244 @@
+package raftkv.net.inbound;
+
+import static java.util.concurrent.TimeUnit.MICROSECONDS;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
+import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
+import io.grpc.netty.shaded.io.netty.channel.FixedRecvByteBufAllocator;
+import io.grpc.netty.shaded.io.netty.channel.ManualIoEventLoop;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.MockTicker;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Real sockets on a lane in virtual time. Handling a byte takes a microsecond. */
+@Timeout(60)
+class ReceiveQueueTest {
+  private static final int BUDGET = 64 << 10;
+  private static final int READ_BYTES = 4 << 10;
+
+  private final MockTicker clock = Ticker.newMockTicker();
+  private final List<Client> clients = new ArrayList<>();
+  private ManualIoEventLoop thread;
+  private ClientLane lane;
+  private ServerSocketChannel listener;
+  private boolean isHeld = true;
+
+  @BeforeEach
+  void open() throws IOException {
+    thread = new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
+    lane = new ClientLane(thread, BUDGET, clock::nanoTime);
+    lane.holdTurnsWhile(() -> isHeld);
+    listener = ServerSocketChannel.open();
+    listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    for (Client client : clients) {
+      client.socket.close();
+    }
+    listener.close();
+    clients.forEach(client -> Dismissal.cutOff(client.channel));
+    // Netty's shutdown would wait for the virtual clock.
+    thread.runNow();
+  }
+
+  @Test
+  void bytesKeepTheTimeOfTheirArrival() throws IOException {
+    Client client = new Client();
+    client.sendAndAwaitRead(1);
+    clock.advance(3, SECONDS);
+    client.sendAndAwaitRead(1);
+    clock.advance(1, SECONDS);
+    assertThat(ClientLane.isWaiting(client.channel)).isTrue();
+
+    giveTurns();
+
+    assertThat(client.waitsMillis).containsExactly(4_000L, 1_000L);
+    assertThat(ClientLane.isWaiting(client.channel)).isFalse();
+  }
+
+  @Test
+  void theFullestConnectionPausesWhileOthersAreReadAndLosesNothing() throws IOException {
+    Client flood = new Client();
+    flood.send(10 * BUDGET);
+    runUntil(() -> !flood.channel.config().isAutoRead());
+
+    new Client().sendAndAwaitRead(100);
+    assertThat(flood.readBytes).isLessThanOrEqualTo(BUDGET / 2 + READ_BYTES);
+
+    giveTurns();
+    runUntil(() -> flood.handledBytes == 10 * BUDGET);
+    assertThat(flood.channel.config().isAutoRead()).isTrue();
+  }
+
+  @Test
+  void aCrowdStaysWithinTheBudgetAndClosingFreesIt() throws IOException {
+    for (int i = 0; i < 10 * BUDGET / READ_BYTES; i++) {
+      new Client().send(READ_BYTES);
+    }
+    runUntil(() -> clients.stream().allMatch(each -> ClientLane.isWaiting(each.channel)));
+    List<Client> read = clients.stream().filter(each -> each.readBytes > 0).toList();
+    assertThat(read).hasSize(BUDGET / READ_BYTES);
+
+    read.forEach(each -> Dismissal.cutOff(each.channel));
+    runUntil(() -> clients.stream().filter(each -> each.readBytes > 0).count() > read.size());
+    giveTurns();
+
+    runUntil(
+        () -> clients.stream().allMatch(it -> read.contains(it) || it.handledBytes == READ_BYTES));
+    assertThat(read).allMatch(each -> each.handledBytes == 0);
+  }
+
+  @Test
+  void aSmallRequestWaitsForOneTurnOfABusyConnection() throws IOException {
+    Client busy = new Client();
+    Client quiet = new Client();
+    busy.sendAndAwaitRead(BUDGET / 4);
+    quiet.sendAndAwaitRead(1);
+
+    giveTurns();
+
+    assertThat(quiet.waitsMillis).singleElement().matches(millis -> millis <= 4);
+    assertThat(busy.handledBytes).isEqualTo(BUDGET / 4);
+  }
+
+  @Test
+  void aMemberOvertakesNoneOfItsOwnBytesAndThenNeverWaits() throws IOException {
+    Client member = new Client();
+    member.sendAndAwaitRead(5_000);
+    ClientLane.prioritize(member.channel);
+
+    member.sendAndAwaitRead(1);
+    member.sendAndAwaitRead(1);
+
+    assertThat(member.handledBytes).isEqualTo(5_002);
+  }
+
+  @Test
+  void everyKindOfWorkHasItsShareBesideACrowdOfEachOther() {
+    isHeld = false;
+    List<ClientLane.Share> shares =
+        List.of(lane.tasks, lane.reads, lane.setups, lane.quiet, lane.busy);
+    for (ClientLane.Share crowded : shares) {
+      long start = clock.nanoTime();
+      List<Long> waitsMillis = new ArrayList<>();
+      for (int i = 0; i < 2_000; i++) {
+        crowded.add(() -> clock.advance(1, MILLISECONDS));
+      }
+      shares.stream()
+          .filter(share -> share != crowded)
+          .forEach(it -> it.add(() -> waitsMillis.add((clock.nanoTime() - start) / 1_000_000)));
+
+      runUntil(() -> clock.nanoTime() - start == SECONDS.toNanos(2));
+
+      assertThat(waitsMillis).hasSize(4).allMatch(millis -> millis <= 1);
+    }
+  }
+
+  @Test
+  void turnsShrinkInACrowd() {
+    assertThat(lane.turnNanos()).isEqualTo(MILLISECONDS.toNanos(2));
+    for (int i = 0; i < 600; i++) {
+      lane.busy.add(() -> {});
+    }
+
+    assertThat(600 * lane.turnNanos()).isLessThan(MILLISECONDS.toNanos(50));
+  }
+
+  private void giveTurns() {
+    isHeld = false;
+    lane.wake();
+    thread.runNow();
+  }
+
+  private void runUntil(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      assertThat(Thread.interrupted()).as("the test has timed out").isFalse();
+      clients.forEach(Client::flush);
+      thread.runNow();
+    }
+  }
+
+  /** Both ends of a connection. The bytes count upward, and the handler checks their order. */
+  private final class Client extends ChannelInboundHandlerAdapter {
+    final SocketChannel socket = SocketChannel.open(listener.getLocalAddress());
+    final Channel channel = new NioSocketChannel(listener.accept());
+    final List<Long> waitsMillis = new ArrayList<>();
+    int readBytes;
+    int handledBytes;
+    private int sentBytes;
+    private ByteBuffer unsent = ByteBuffer.allocate(0);
+
+    Client() throws IOException {
+      socket.configureBlocking(false);
+      ConnectionLoop loop = new ConnectionLoop(lane);
+      channel
+          .config()
+          .setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES).maxMessagesPerRead(1));
+      channel.pipeline().addLast(new Counter(), loop.beginHttp2(), this);
+      runUntil(loop.register(channel)::isSuccess);
+      clients.add(this);
+    }
+
+    void send(int bytes) {
+      unsent = ByteBuffer.allocate(bytes);
+      for (int i = 0; i < bytes; i++) {
+        unsent.put(i, (byte) (sentBytes++ % 251));
+      }
+    }
+
+    void sendAndAwaitRead(int bytes) {
+      send(bytes);
+      runUntil(() -> readBytes == sentBytes);
+    }
+
+    void flush() {
+      try {
+        if (unsent.hasRemaining()) {
+          socket.write(unsent);
+        }
+      } catch (IOException failure) {
+        throw new AssertionError(failure);
+      }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      ByteBuf bytes = (ByteBuf) message;
+      waitsMillis.add((clock.nanoTime() - ConnectionLoop.arrivalNanos(channel)) / 1_000_000);
+      clock.advance(bytes.readableBytes(), MICROSECONDS);
+      while (bytes.isReadable() && bytes.readByte() == (byte) (handledBytes % 251)) {
+        handledBytes++;
+      }
+      bytes.release();
+    }
+
+    private final class Counter extends ChannelInboundHandlerAdapter {
+      @Override
+      public void channelRead(ChannelHandlerContext context, Object bytes) {
+        readBytes += ((ByteBuf) bytes).readableBytes();
+        context.fireChannelRead(bytes);
+      }
+    }
+  }
+}
