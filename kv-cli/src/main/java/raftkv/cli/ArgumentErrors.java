@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.Model.ArgSpec;
@@ -12,6 +13,7 @@ import picocli.CommandLine.OverwrittenOptionException;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
+import raftkv.cli.common.CommandText;
 
 /** Describes a mistake in the arguments in the words of the help, instead of picocli's. */
 final class ArgumentErrors {
@@ -34,7 +36,10 @@ final class ArgumentErrors {
           Map.entry("backup verify", "kv-server verify"),
           Map.entry("lease timetolive", "kv-cli lease info"));
 
-  /** etcdctl's options, alone or after their command, and what does the same here. */
+  /**
+   * The options of etcdctl and other tools, alone or after their command, and what does the same
+   * here.
+   */
   private static final Map<String, String> OTHER_OPTIONS =
       Map.ofEntries(
           Map.entry("get --prefix", "kv-cli list PREFIX"),
@@ -47,6 +52,25 @@ final class ArgumentErrors {
           Map.entry("list --rev", "--at"),
           Map.entry("list --keys-only", "--keys"),
           Map.entry("watch --rev", "--from"),
+          Map.entry("get --recurse", "kv-cli list PREFIX"),
+          Map.entry("get --recursive", "kv-cli list PREFIX"),
+          Map.entry("del --recurse", "--prefix PREFIX"),
+          Map.entry("del --recursive", "--prefix PREFIX"),
+          Map.entry("del --force", "--yes"),
+          Map.entry("load --prefix", "--add-prefix"),
+          Map.entry("load --yes", "--force"),
+          Map.entry("put --dry-run", "kv-cli load --raw --dry-run FILE"),
+          Map.entry("put --format", "kv-cli load --format FORMAT FILE"),
+          Map.entry("export --json", "kv-cli list -o json"),
+          Map.entry("lock --nonblock", "--wait 0"),
+          Map.entry("lock --no-wait", "--wait 0"),
+          Map.entry("--json", "-o json"),
+          Map.entry("--raw", "-o raw"),
+          Map.entry("--text", "-o text"),
+          Map.entry("--format", "--output"),
+          Map.entry("--host", "--endpoints"),
+          Map.entry("--server", "--endpoints"),
+          Map.entry("--address", "--endpoints"),
           Map.entry("-w", "--output"),
           Map.entry("--write-out", "--output"),
           Map.entry("--cacert", "--tls-ca"),
@@ -56,7 +80,37 @@ final class ArgumentErrors {
           Map.entry("--command-timeout", "--timeout"),
           Map.entry("--dial-timeout", "--timeout"));
 
+  /** The commands whose arguments may well look like a long option: values, and programs. */
+  private static final Set<String> TAKING_ANY_TEXT = Set.of("put", "cas", "lock", "elect");
+
   private ArgumentErrors() {}
+
+  /**
+   * Whether the mistake that {@link #describe} found may be an argument that starts with a dash.
+   */
+  static boolean mayBeValue(String sentence, CommandSpec command) {
+    if (!sentence.startsWith("unknown option") || command.positionalParameters().isEmpty()) {
+      return false;
+    }
+    boolean isMistyped = sentence.matches("unknown option '(--.*|-[a-z])', did you mean .*");
+    boolean isLong = sentence.startsWith("unknown option '--");
+    return !isMistyped && (!isLong || TAKING_ANY_TEXT.contains(command.name()));
+  }
+
+  /** Describes the arguments of a put that does not have exactly a key and a value. */
+  static String notKeyAndValue(List<String> words) {
+    if (words.size() > 2) {
+      String value = CommandText.word(String.join(" ", words.subList(1, words.size())));
+      return "put takes one value; quote it if it has spaces: kv-cli put "
+          + (CommandText.word(words.get(0)) + " " + value);
+    }
+    String[] pair = words.isEmpty() ? new String[0] : words.get(0).split("=", 2);
+    if (pair.length == 2 && !pair[0].isEmpty()) {
+      return "a space separates key and value: kv-cli put "
+          + (CommandText.word(pair[0]) + " " + CommandText.word(pair[1]));
+    }
+    return "put requires a key and a value, or --from FILE";
+  }
 
   static String unknownCommand(String word) {
     String other = OTHER_COMMANDS.get(word.toLowerCase(Locale.ROOT));
@@ -90,7 +144,11 @@ final class ArgumentErrors {
 
   private static String unexpected(String word, CommandSpec command) {
     if (!word.startsWith("-")) {
-      return "unexpected argument '" + word + "'";
+      boolean mayBeSplit = !command.positionalParameters().isEmpty();
+      return "unexpected argument '"
+          + word
+          + "'"
+          + (mayBeSplit ? ": quote an argument that has spaces" : "");
     }
     String name = word.split("=", -1)[0];
     String other = OTHER_OPTIONS.getOrDefault(command.name() + " " + name, OTHER_OPTIONS.get(name));
@@ -116,6 +174,9 @@ final class ArgumentErrors {
     if (missing.get(0) instanceof OptionSpec option
         && (!option.required() || List.of(args).contains(option.longestName()))) {
       return option.longestName() + " requires a value";
+    }
+    if (missing.get(0).paramLabel().equals("ACTION")) {
+      return "missing ACTION: use " + missing.get(0).description()[0].replaceFirst("\\.$", "");
     }
     return "missing " + enumeration(missing.stream().map(ArgumentErrors::nameOf), "and");
   }

@@ -12,11 +12,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.AtExit;
+import raftkv.cli.common.BulkRequests;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.ForgottenResult;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
@@ -146,6 +148,7 @@ final class DelCommand implements Subcommand {
     String duplicate = flags.duplicateMark(last.by());
     if (deletion.count() == 0) {
       printer.printNegative("no key starts with '" + begin + "'" + duplicate, json);
+      KeyHints.aboutPrefix(Objects.requireNonNull(root), begin);
       return ExitCode.NOT_MET;
     }
     String sentence = deletion.count() + " keys deleted at index " + last.index() + duplicate;
@@ -176,7 +179,12 @@ final class DelCommand implements Subcommand {
       String key,
       CompletableFuture<DeleteResult> delete) {
     try {
-      return print(printer, key, Futures.on(delete));
+      DeleteResult result = Futures.on(delete);
+      int code = print(printer, key, result);
+      if (!result.succeeded() && !result.found()) {
+        KeyHints.aboutKey(shared, key, "del --prefix");
+      }
+      return code;
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("del '" + key + "'", failure);
       return ifIndex == null ? code : ForgottenResult.exitCode(failure, code);

@@ -5,11 +5,14 @@ import java.util.Locale;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.InvisibleCharacters;
 import raftkv.cli.common.UsageError;
 
 /**
- * Finds unquoted arguments that a system shell would not take as data, in the lines of the shell
- * and of transactions. Here they are data, so the line may not do what was meant.
+ * Finds unquoted arguments that a system shell would not take as data, or that have an invisible
+ * character, in the lines of the shell and of transactions. Here all of that is data, so the line
+ * may not do what was meant.
  *
  * <pre>
  *   the line                                 result
@@ -20,11 +23,11 @@ import raftkv.cli.common.UsageError;
  */
 final class ForeignSyntax {
   /**
-   * An operator at either end of an argument, an expansion or comment at its start, an escaped
-   * space at its end, or a space that does not split it.
+   * An operator at either end of an argument, an expansion or comment at its start, or an escaped
+   * space at its end.
    */
   private static final Pattern SYNTAX =
-      Pattern.compile("^(?:[;&|`]|\\d?[<>]|\\$[({A-Za-z_]|//$)|[;&|\\\\]$|[\\h\\u200b]");
+      Pattern.compile("^(?:[;&|`]|\\d?[<>]|\\$[({A-Za-z_]|//$)|[;&|\\\\]$");
 
   private static final Pattern AFTER_SEPARATOR = Pattern.compile("([;&|]+)([A-Za-z-]+)$");
 
@@ -48,21 +51,31 @@ final class ForeignSyntax {
         throw new UsageError(
             "'" + word.text() + "' does not separate commands: write one per line, or quote it");
       }
-      boolean isDoubtful =
-          looksLikeSyntax(word.text()) || (deletes && next != null && mayEndKeys(word, next));
-      if (doubt == null && !word.hasQuotes() && isDoubtful) {
-        doubt = word.text();
+      if (doubt == null && !word.hasQuotes()) {
+        doubt = doubtAbout(word, deletes && next != null && mayEndKeys(word, next));
       }
     }
     if (doubt == null) {
       return;
     }
-    String advice =
-        "'" + doubt + "' is one literal argument here, not syntax: quote it if you mean that";
     if (deletes) {
-      throw new UsageError(advice);
+      throw new UsageError(doubt);
     }
-    warnings.accept(advice);
+    warnings.accept(doubt);
+  }
+
+  private static @Nullable String doubtAbout(Word word, boolean mayEndKeys) {
+    String quoted = "'" + word.text() + "'";
+    String invisible = InvisibleCharacters.inKey(word.text());
+    if (invisible != null) {
+      return quoted
+          + " has an invisible character, "
+          + invisible
+          + ": remove it, or quote the word";
+    }
+    return mayEndKeys || looksLikeSyntax(word.text())
+        ? quoted + " is one literal argument here, not syntax: quote it if you mean that"
+        : null;
   }
 
   private static boolean startsCommand(Word word, Word next) {

@@ -8,10 +8,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.BulkRequests;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.ReadFlags;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
@@ -64,6 +66,7 @@ final class GetCommand implements Subcommand {
       }
       Json json = new Json().withKey("key", key).with("found", false);
       printer.printNegative("key '" + key + "' not found", json.with("node", result.by().nodeId()));
+      KeyHints.aboutKey(shared, key, "list");
       return ExitCode.NOT_MET;
     } catch (KvException failure) {
       return new FailureReporter(shared).report("get '" + key + "'", failure);

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.AtExit;
+import raftkv.cli.common.BulkRequests;
 import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
@@ -28,7 +31,9 @@ import raftkv.cli.common.UsageError;
 import raftkv.cli.load.FormatWarnings;
 import raftkv.cli.load.LoadEntry;
 import raftkv.cli.load.LoadFile;
+import raftkv.cli.load.LoadPreview;
 import raftkv.cli.load.LoadRun;
+import raftkv.cli.load.LoadUndo;
 import raftkv.client.KvException;
 import raftkv.client.KvValue;
 import raftkv.client.Lifetime;
@@ -48,7 +53,8 @@ import raftkv.client.session.Outcome;
     footer = {
       "",
       "With --from, --timeout applies to each line. A timeout or unknown outcome"
-          + " stops the command; a rejected line is reported and skipped.",
+          + " stops the command; a rejected line is reported and skipped. As with 'load', a file"
+          + " with warnings may not overwrite values, and the undo is printed.",
     })
 final class PutCommand implements Subcommand {
   /** The file of --from is held in memory. The rest of the heap is for the copies in flight. */
@@ -71,6 +77,9 @@ final class PutCommand implements Subcommand {
       paramLabel = "FILE",
       description = "The same as 'load FILE': with escapes, progress and resuming.")
   private @Nullable String fromFile;
+
+  @Option(names = "--force", description = "With --from: overwrite values despite warnings.")
+  private boolean force;
 
   @Option(
       names = "--ttl",
@@ -101,7 +110,8 @@ final class PutCommand implements Subcommand {
       if (!words.isEmpty() || from != null || ttl != null || lease != null) {
         throw new UsageError("--from-file cannot be combined with a key, --from, --ttl or --lease");
       }
-      return new LoadRun(shared, load, LoadEntry.Style.ESCAPED)
+      return new LoadRun(
+              shared, load, new LoadRun.Options(LoadEntry.Style.ESCAPED, "", force, false))
           .run(flags.loadClientId(), flags.sessionStart());
     }
     WriteOptions options = flags.options();
@@ -112,8 +122,11 @@ final class PutCommand implements Subcommand {
       }
       return putAll(shared, valuesOf(file, shared), options);
     }
+    if (force) {
+      throw new UsageError("--force requires --from");
+    }
     if (words.size() != 2) {
-      throw new UsageError("put requires a key and a value, or --from FILE");
+      throw new UsageError(ArgumentErrors.notKeyAndValue(words));
     }
     KvValue value = shared.terminal().value(words.get(1));
     String key = shared.key(words.get(0));
@@ -135,8 +148,10 @@ final class PutCommand implements Subcommand {
   /**
    * Reads the keys and values of a file; "-" means stdin. A key may occur only once, because the
    * order of concurrent writes to a key is undefined.
+   *
+   * @throws UsageError if a line is invalid, or the file has warnings and would overwrite a value
    */
-  private static Map<String, KvValue> valuesOf(String file, RootCommand shared) throws IOException {
+  private Map<String, KvValue> valuesOf(String file, RootCommand shared) throws IOException {
     Map<String, KvValue> values = new LinkedHashMap<>();
     InputStream in = Input.of(file, shared.terminal().in());
     String name = Input.isStdin(file) ? "stdin" : file;
@@ -157,8 +172,11 @@ final class PutCommand implements Subcommand {
         }
       }
     }
-    if (!doubts.toString().isEmpty()) {
-      new ResultPrinter(shared).note(name + ": " + doubts);
+    doubts.messages().forEach(shared::note);
+    if (!force && !doubts.messages().isEmpty()) {
+      LoadPreview preview = LoadPreview.refusingOverwrites(shared);
+      values.forEach(preview::add);
+      preview.finish();
     }
     if (values.isEmpty()) {
       new ResultPrinter(shared).note(FormatWarnings.noEntries(name));
@@ -174,22 +192,45 @@ final class PutCommand implements Subcommand {
     ResultPrinter printer = new ResultPrinter(shared);
     AtomicInteger stored = new AtomicInteger();
     BulkRequests writes = new BulkRequests(BulkRequests.SMALL_RESPONSES);
-    values.forEach(
-        (key, value) ->
-            writes.send(
-                () -> {
-                  var put = shared.client().async().put(key, value, lifetime(), options);
-                  return () -> {
-                    int code = end(shared, key, () -> Futures.on(put));
-                    stored.addAndGet(code == ExitCode.DONE ? 1 : 0);
-                    return code;
-                  };
-                }));
-    int code = writes.end(printer);
+    LoadUndo undo = new LoadUndo(shared, ttl != null || lease != null);
+    AtExit interrupt = new AtExit(undo::print);
+    int code;
+    try {
+      values.forEach(
+          (key, value) ->
+              writes.send(
+                  () -> {
+                    var put = send(shared, key, value, options, undo);
+                    return () -> {
+                      int ended = end(shared, key, () -> Futures.on(put));
+                      stored.addAndGet(ended == ExitCode.DONE ? 1 : 0);
+                      return ended;
+                    };
+                  }));
+      code = writes.end(printer);
+    } finally {
+      interrupt.forget();
+    }
     if (!printer.isJson()) {
       shared.terminal().out().println(stored + " of " + values.size() + " keys stored");
     }
+    undo.print();
     return code;
+  }
+
+  /** Sends an entry of a file. The undo learns its index at once: results arrive in any order. */
+  private CompletableFuture<PutResult> send(
+      RootCommand shared, String key, KvValue value, WriteOptions options, LoadUndo undo) {
+    undo.cover(key);
+    return shared
+        .client()
+        .async()
+        .put(key, value, lifetime(), options)
+        .thenApply(
+            result -> {
+              undo.storedAfter(result.modIndex() - 1);
+              return result;
+            });
   }
 
   /** Waits for a put, reports its result and returns the exit code. */

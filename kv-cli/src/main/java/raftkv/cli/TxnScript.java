@@ -97,7 +97,7 @@ final class TxnScript {
     Word first = words.get(0);
     List<Word> rest = words.subList(1, words.size());
     List<Word> arguments =
-        rest.stream()
+        words.stream()
             .filter(word -> !first.is("if") || !RELATIONS.containsKey(word.text()))
             .toList();
     ForeignSyntax.check(arguments, first.is("del"), warnings);

@@ -157,7 +157,7 @@ class ArgumentsTest {
           list --reverse=x      | invalid --reverse 'x': use true or false
           get                   | missing KEY
           cas k                 | missing VALUE
-          user                  | missing ACTION
+          user                  | missing ACTION: use add, passwd, grant-role, revoke-role, get, delete or list
           lease grant           | missing TIME
           lease info            | missing ID
           lease list 5          | unexpected argument '5'

@@ -162,7 +162,7 @@ class DataCommandsTest {
     Call key = fixture.call("put", "--from", "-");
 
     assertThat(values.code()).isZero();
-    assertThat(values.err()).contains("not UTF-8", "stored as bytes").hasLineCount(1);
+    assertThat(values.err()).contains("not UTF-8", "stored as bytes").containsOnlyOnce("warning");
     assertThat(stored("word").getValue()).isEqualTo("cafe");
     assertThat(stored("latin").getBytesValue().toByteArray())
         .isEqualTo("caf\u00e9".getBytes(StandardCharsets.ISO_8859_1));
@@ -184,7 +184,7 @@ class DataCommandsTest {
 
     Call put = fixture.call("put", "--from", "-", "--timeout", "20s");
 
-    assertThat(put.err()).isEmpty();
+    assertThat(put.err()).startsWith("kv-cli: to undo: ").doesNotContain("warning", "failed");
     assertThat(put.code()).isZero();
     assertThat(put.out()).endsWith("17000 of 17000 keys stored\n");
   }

@@ -150,7 +150,10 @@ class OddInputTest {
         typed("put orders \\\nput k1 a", "does not continue a line", null),
         typed("put k1 a;", "warning: line", Map.of("k1", "a;")),
         typed("put k1 $HOME", "warning: line", Map.of("k1", "$HOME")),
-        typed("put k1\u00a0x a", "warning: line", Map.of("k1\u00a0x", "a")),
+        typed("del orders\u200e", "U+200E LEFT-TO-RIGHT MARK", null),
+        typed("put\u00a0k1 a", "U+00A0 NO-BREAK SPACE", null),
+        typed("put k1 'a\u00a0'", "", Map.of("k1", "a\u00a0")),
+        typed("put k1\u00a0x a", "U+00A0 NO-BREAK SPACE", Map.of("k1\u00a0x", "a")),
         typed("put k1 a;b", "", Map.of("k1", "a;b")),
         typed("put k1 '\\'\ndel 'orders;'\nput k2 \"&&\"", "", Map.of("k1", "\\", "k2", "&&")));
   }
@@ -176,6 +179,25 @@ class OddInputTest {
             reader -> "k1:\n  host: a\nk2:\n  host: b\n".getBytes(UTF_8),
             "nested YAML",
             Map.of("k1", "", "k2", "", "host", "b")));
+  }
+
+  private static List<Row> invisibleCharacters() {
+    Predicate<Reader> all = reader -> true;
+    String scotland =
+        "\ud83c\udff4\udb40\udc67\udb40\udc62\udb40\udc73\udb40\udc63\udb40\udc74\udb40\udc7f";
+    return List.of(
+        listed(all, "k\u00a0 a", "U+00A0 NO-BREAK SPACE", "k\u00a0", "a"),
+        listed(all, "k \u00a0a", "U+00A0 NO-BREAK SPACE", "k", "\u00a0a"),
+        listed(all, "k a\u200b", "U+200B ZERO WIDTH SPACE", "k", "a\u200b"),
+        listed(all, "k\u2060 a", "U+2060 WORD JOINER", "k\u2060", "a"),
+        listed(all, "k \ufeffa", "U+FEFF", "k", "\ufeffa"),
+        listed(all, "k a\033[0m", "color code", "k", "a\033[0m"),
+        listed(all, "k\033[1mx a", "color code", "k\033[1mx", "a"),
+        listed(reader -> !reader.readsCommands(), "k 1\u00a0000", "", "k", "1\u00a0000"),
+        listed(all, "k \u2764\ufe0f", "", "k", "\u2764\ufe0f"),
+        listed(all, "k " + scotland, "", "k", scotland),
+        listed(Reader.LOAD::equals, "k a\\xc2\\xa0", "", "k", "a\u00a0"),
+        listed(Reader.PROPERTIES::equals, "k a\\u00a0", "", "k", "a\u00a0"));
   }
 
   /** The others refuse a repeated key. */
@@ -212,7 +234,7 @@ class OddInputTest {
   }
 
   static Stream<Arguments> cases() {
-    return Stream.of(encodings(), commands(), entries())
+    return Stream.of(encodings(), commands(), entries(), invisibleCharacters())
         .flatMap(List::stream)
         .flatMap(
             row ->

@@ -27,6 +27,13 @@ public final class ExportFormat {
   public static final String BYTES = "\\{bytes}";
 
   private static final int BYTE_ORDER_MARK = 0xfeff;
+  private static final int ZERO_WIDTH_SPACE = 0x200b;
+
+  /** Letters, marks and symbols that fonts draw as nothing or as a space. */
+  private static final String FILLERS = "\u034f\u115f\u1160\u17b4\u17b5\u2800\u3164\uffa0";
+
+  /** The characters from here on complete an emoji, such as a regional flag. */
+  private static final int FIRST_TAG = 0xe0020;
 
   private ExportFormat() {}
 
@@ -46,10 +53,13 @@ public final class ExportFormat {
       text.clear();
       appendByte(written, in.get());
     }
-    return written.append(ofText(text.flip().toString())).toString().replace(" ", "\\s");
+    written.append(ofText(text.flip().toString()));
+    StringBuilder word = new StringBuilder(written.length());
+    written.codePoints().forEach(one -> append(word, one, isGap(one)));
+    return withVisibleEnds(word.toString());
   }
 
-  /** Escapes a value, including spaces at its ends, which editors remove and people do not see. */
+  /** Escapes a value, including spaces and invisible characters at its ends. */
   public static String value(byte[] value, boolean isText) {
     String written;
     try {
@@ -58,9 +68,36 @@ public final class ExportFormat {
     } catch (CharacterCodingException notText) {
       written = ofBytes(value);
     }
-    String marked = isText ? written : BYTES + written;
-    String begun = marked.startsWith(" ") ? "\\s" + marked.substring(1) : marked;
-    return begun.endsWith(" ") ? begun.substring(0, begun.length() - 1) + "\\s" : begun;
+    return withVisibleEnds(isText ? written : BYTES + written);
+  }
+
+  /**
+   * Editors add and remove such characters, so a reader must be able to tell that they are meant.
+   */
+  private static String withVisibleEnds(String text) {
+    if (text.isEmpty()) {
+      return text;
+    }
+    int first = text.codePointAt(0);
+    int last = text.codePointBefore(text.length());
+    int from = Character.charCount(first);
+    int to = text.length() - Character.charCount(last);
+    StringBuilder written = new StringBuilder(text.length() + 16);
+    append(written, first, isInvisible(first));
+    if (from <= to) {
+      append(written.append(text, from, to), last, isInvisible(last));
+    }
+    return written.toString();
+  }
+
+  private static void append(StringBuilder to, int character, boolean escapes) {
+    if (!escapes) {
+      to.appendCodePoint(character);
+    } else if (character == ' ') {
+      to.append("\\s");
+    } else {
+      appendBytes(to, Character.toString(character).getBytes(StandardCharsets.UTF_8));
+    }
   }
 
   private static String ofText(String text) {
@@ -93,6 +130,20 @@ public final class ExportFormat {
         || character == BYTE_ORDER_MARK
         || (character >= 0x2028 && character <= 0x202e)
         || (character >= 0x2066 && character <= 0x2069);
+  }
+
+  /** Whether the character is white space or has no shape. An export escapes it at either end. */
+  public static boolean isInvisible(int character) {
+    return isGap(character)
+        || (Character.getType(character) == Character.FORMAT && character < FIRST_TAG)
+        || FILLERS.indexOf(character) >= 0;
+  }
+
+  /** Whether the character is a control character or a space. An export escapes it in a key. */
+  public static boolean isGap(int character) {
+    return Character.isISOControl(character)
+        || Character.isSpaceChar(character)
+        || character == ZERO_WIDTH_SPACE;
   }
 
   /** Appends the character, escaped if it is hidden. */

@@ -1,6 +1,7 @@
 package raftkv.cli.common;
 
 import java.util.Map;
+import raftkv.client.KeyRange;
 
 /** Writes suggested commands, so that a user can paste them into a POSIX shell. */
 public final class CommandText {
@@ -16,6 +17,27 @@ public final class CommandText {
       text.append(' ').append(option(given.getKey(), given.getValue()));
     }
     return text.toString();
+  }
+
+  /**
+   * Returns the command that reverts a key or a prefix.
+   *
+   * @param target the options that name the state, such as {@code --to 7}
+   */
+  public static String revert(RootCommand root, KeyRange keys, String target) {
+    String text = keyOrPrefix(keys);
+    boolean escapes = root.escapesKeys() || !Escapes.visible(text).equals(text);
+    String key = escapes ? Escapes.ofKey(text) : text;
+    String start = kvCli(root) + (escapes ? " --escape-keys" : "") + " revert ";
+    if (keys instanceof KeyRange.Prefix) {
+      return start + option("--prefix", key) + " " + target;
+    }
+    return start + (key.startsWith("-") ? target + " -- " + word(key) : word(key) + " " + target);
+  }
+
+  /** Returns the key or the prefix of a range that has no bounds. */
+  public static String keyOrPrefix(KeyRange keys) {
+    return keys instanceof KeyRange.Key one ? one.key() : ((KeyRange.Prefix) keys).prefix();
   }
 
   /** Returns an option with its value, which may itself look like an option. */

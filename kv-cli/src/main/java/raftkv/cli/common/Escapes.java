@@ -74,7 +74,7 @@ public final class Escapes {
       case '\\' -> '\\';
       default ->
           throw new UsageError(
-              "invalid escape: use \\t \\n \\r \\s \\xHH or \\\\, or --raw to disable escapes");
+              "invalid escape: use \\t \\n \\r \\s \\xHH, or \\\\ for a backslash");
     };
   }
 
@@ -82,7 +82,7 @@ public final class Escapes {
     int high = at < toExclusive ? Character.digit(line[at], 16) : -1;
     int low = at + 1 < toExclusive ? Character.digit(line[at + 1], 16) : -1;
     if (high < 0 || low < 0) {
-      throw new UsageError("\\x requires two hex digits; --raw disables escapes");
+      throw new UsageError("\\x requires two hex digits; write a backslash as \\\\");
     }
     return high << 4 | low;
   }

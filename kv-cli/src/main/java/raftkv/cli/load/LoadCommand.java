@@ -22,7 +22,13 @@ import raftkv.cli.common.UsageError;
           + " code 2).",
     },
     customSynopsis = "kv-cli load [options] FILE|-",
-    footer = {"", "Default --timeout: 30s per entry."})
+    footer = {
+      "",
+      "A line that may not mean what it says causes a warning. A file with warnings is refused if"
+          + " it would overwrite a value (exit code 2). The command that undoes a load is printed"
+          + " on stderr.",
+      "Default --timeout: 30s per entry.",
+    })
 public final class LoadCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
 
@@ -48,6 +54,18 @@ public final class LoadCommand implements Subcommand {
           "lines (the default), or properties: KEY=VALUE with comments, as in a Java properties file.")
   private Syntax format = Syntax.LINES;
 
+  @Option(
+      names = "--add-prefix",
+      paramLabel = "PREFIX",
+      description = "Put PREFIX before each key.")
+  private String keyPrefix = "";
+
+  @Option(names = "--dry-run", description = "List the keys that would change, and write nothing.")
+  private boolean dryRun;
+
+  @Option(names = "--force", description = "Overwrite values even if the file causes warnings.")
+  private boolean force;
+
   enum Syntax {
     LINES,
     PROPERTIES
@@ -58,7 +76,7 @@ public final class LoadCommand implements Subcommand {
 
   @Override
   public boolean changesCluster() {
-    return true;
+    return !dryRun;
   }
 
   @Override
@@ -70,6 +88,11 @@ public final class LoadCommand implements Subcommand {
       }
       style = LoadEntry.Style.PROPERTIES;
     }
-    return new LoadRun(Objects.requireNonNull(root), file, style).run(clientId, sessionStart);
+    if (dryRun && clientId != null) {
+      throw new UsageError("--dry-run cannot be combined with --client-id");
+    }
+    RootCommand shared = Objects.requireNonNull(root);
+    LoadRun.Options options = new LoadRun.Options(style, shared.key(keyPrefix), force, dryRun);
+    return new LoadRun(shared, file, options).run(clientId, sessionStart);
   }
 }

@@ -120,6 +120,17 @@ public record LoadEntry(String key, KvValue value, int bytes) {
     return new LoadEntry(name, KvValue.of(value), keyBytes.length + valueBytes.length);
   }
 
+  /**
+   * Returns the entry with a prefix before its key.
+   *
+   * @throws UsageError if the key becomes too long
+   */
+  LoadEntry under(String prefix, Limits limits) {
+    byte[] whole = Keys.toBytes(prefix + key);
+    checkSize("key with its prefix", whole.length, limits.maxKeyBytes());
+    return new LoadEntry(Keys.of(whole), value, bytes + Keys.toBytes(prefix).length);
+  }
+
   private static void checkSizes(byte[] key, byte[] value, Limits limits) {
     if (key.length == 0) {
       throw new UsageError("the key is empty");
@@ -147,14 +158,16 @@ public record LoadEntry(String key, KvValue value, int bytes) {
 
   /**
    * Returns the line from which {@link #parse} reads the entry. If the line looks like another
-   * format, key and value start with an escape, so that load prints no warning.
+   * format, key and value start with an escape, so that load prints no warning even if the export's
+   * marks were filtered out.
    */
   static String line(KvEntry entry) {
     String key = Escapes.ofKey(entry.key());
     String value =
         ExportFormat.value(entry.value().toBytes(), entry.value() instanceof KvValue.Text);
     String line = key + '\t' + value;
-    return OtherFormat.of(line, Style.ESCAPED, true) == null
+    OtherFormat resembled = OtherFormat.of(line, Style.ESCAPED, false);
+    return resembled == null || resembled == OtherFormat.BACKSLASH
         ? line
         : withEscapedBeginning(key) + '\t' + withEscapedBeginning(value);
   }

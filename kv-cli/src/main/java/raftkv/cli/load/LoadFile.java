@@ -34,38 +34,56 @@ public final class LoadFile implements AutoCloseable {
   private final boolean temporary;
   private final LoadEntry.Style style;
   private final LoadEntry.Limits limits;
+  private final String keyPrefix;
 
   /**
    * The result of the check.
    *
    * @param entries the number of entries
-   * @param digest the hash of the contents and of the style, in hex
-   * @param doubts a sentence about lines that look like another format; empty if there are none
+   * @param digest the hash of the contents, the style and the key prefix, in hex
+   * @param warnings the messages about lines that may not mean what they say
    */
-  public record Facts(long entries, String digest, String doubts) {}
+  public record Facts(long entries, String digest, List<String> warnings) {}
 
   private LoadFile(
-      String name, Path path, boolean temporary, LoadEntry.Style style, LoadEntry.Limits limits) {
+      String name,
+      Path path,
+      boolean temporary,
+      LoadEntry.Style style,
+      LoadEntry.Limits limits,
+      String keyPrefix) {
     this.name = name;
     this.path = path;
     this.temporary = temporary;
     this.style = style;
     this.limits = limits;
+    this.keyPrefix = keyPrefix;
   }
 
   /** Opens a file by its name; - means stdin. */
   public static LoadFile open(
       String name, InputStream stdin, LoadEntry.Style style, LoadEntry.Limits limits)
       throws IOException {
+    return open(name, stdin, style, limits, "");
+  }
+
+  /** The same, for a load that puts a prefix before each key. */
+  static LoadFile open(
+      String name,
+      InputStream stdin,
+      LoadEntry.Style style,
+      LoadEntry.Limits limits,
+      String keyPrefix)
+      throws IOException {
     if (Input.isStdin(name)) {
-      return new LoadFile("stdin", copyOf(stdin), true, style, limits);
+      return new LoadFile("stdin", copyOf(stdin), true, style, limits, keyPrefix);
     }
     Path path = Path.of(name);
     if (Files.isRegularFile(path)) {
-      return new LoadFile(name, path, false, style, limits);
+      return new LoadFile(name, path, false, style, limits, keyPrefix);
     }
     try (InputStream in = Input.of(path)) {
-      return new LoadFile(name, copyOf(in), true, style, limits);
+      return new LoadFile(name, copyOf(in), true, style, limits, keyPrefix);
     }
   }
 
@@ -93,18 +111,23 @@ public final class LoadFile implements AutoCloseable {
     try (Lines lines = lines()) {
       FormatWarnings doubts = new FormatWarnings();
       long entries = 0;
-      for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
-        entries++;
+      for (LoadEntry entry = lines.nextOrLeased(); entry != null; entry = lines.nextOrLeased()) {
+        entries += lines.isLeased() ? 0 : 1;
         doubts.add(lines, entry);
       }
-      return new Facts(entries, lines.digest(), doubts.toString());
+      return new Facts(entries, lines.digest(), doubts.messages());
     } catch (UsageError bad) {
       throw new UsageError(bad.getMessage() + " (nothing was stored)");
     }
   }
 
   public Lines lines() throws IOException {
-    return new Lines(Files.newInputStream(path), name, style, limits);
+    return lines(style);
+  }
+
+  /** Reads the file as if it had another syntax. */
+  Lines lines(LoadEntry.Style assumed) throws IOException {
+    return new Lines(Files.newInputStream(path), name, assumed, limits, keyPrefix);
   }
 
   private static MessageDigest sha256() {
@@ -130,6 +153,7 @@ public final class LoadFile implements AutoCloseable {
     private final String name;
     private final LoadEntry.Style style;
     private final LoadEntry.Limits limits;
+    private final String keyPrefix;
     private final List<byte[]> prefixes = new ArrayList<>();
     private byte[] line = {};
     private int length;
@@ -146,12 +170,25 @@ public final class LoadFile implements AutoCloseable {
      * @param name the name of the file for messages
      */
     public Lines(InputStream file, String name, LoadEntry.Style style, LoadEntry.Limits limits) {
+      this(file, name, style, limits, "");
+    }
+
+    private Lines(
+        InputStream file,
+        String name,
+        LoadEntry.Style style,
+        LoadEntry.Limits limits,
+        String keyPrefix) {
       this.file = file;
+      this.keyPrefix = keyPrefix;
       this.name = name;
       this.style = style;
       this.limits = limits;
       if (style != LoadEntry.Style.ESCAPED) {
         digest.update((byte) (style == LoadEntry.Style.RAW ? 'r' : 'p'));
+      }
+      if (!keyPrefix.isEmpty()) {
+        digest.update((Escapes.ofKey(keyPrefix) + '\0').getBytes(StandardCharsets.UTF_8));
       }
       BareCr bareCr = style == LoadEntry.Style.PROPERTIES ? BareCr.ENDS_LINE : BareCr.IS_DATA;
       text =
@@ -178,6 +215,16 @@ public final class LoadFile implements AutoCloseable {
     @Nullable OtherFormat otherFormat() {
       String decoded = Utf8.text(line, 0, length);
       return decoded == null ? OtherFormat.CODE_PAGE : OtherFormat.of(decoded, style, insideExport);
+    }
+
+    /** Returns what the last line looks like, and what to do about it. */
+    String describe(OtherFormat format) {
+      return format.title(written(), style) + " (" + format.help() + ")";
+    }
+
+    /** The last line, before its escapes are decoded. */
+    String written() {
+      return new String(line, 0, length, StandardCharsets.UTF_8);
     }
 
     /** Returns the next entry, or null at the end. */
@@ -283,14 +330,12 @@ public final class LoadFile implements AutoCloseable {
 
     private @Nullable LoadEntry parsed() {
       try {
-        return LoadEntry.parse(line, length, style, limits);
+        LoadEntry entry = LoadEntry.parse(line, length, style, limits);
+        return entry == null || keyPrefix.isEmpty() ? entry : entry.under(keyPrefix, limits);
       } catch (UsageError bad) {
         OtherFormat other = style == LoadEntry.Style.PROPERTIES ? null : otherFormat();
         String what = String.valueOf(bad.getMessage());
-        throw mistake(
-            other == null
-                ? what
-                : what + " (it looks like " + other.title() + ": " + other.help() + ")");
+        throw mistake(other == null ? what : what + "; it looks like " + describe(other));
       }
     }
 

@@ -37,6 +37,11 @@ record LoadIdentity(String clientId, @Nullable Long sessionStart, boolean isFres
     return new LoadIdentity(id, appliedIndex, true);
   }
 
+  /** Whether an earlier load printed this id, which it does only once it has accepted the file. */
+  boolean resumesAcceptedFile() {
+    return !isFresh && GENERATED.matcher(clientId).matches();
+  }
+
   /**
    * Creates the identity that the user gave.
    *
@@ -57,7 +62,7 @@ record LoadIdentity(String clientId, @Nullable Long sessionStart, boolean isFres
           file
               + " is not what was loaded under "
               + clientId
-              + ": its contents, --raw or --format differ");
+              + ": its contents, --add-prefix, --raw or --format differ");
     }
     return new LoadIdentity(clientId, start, false);
   }

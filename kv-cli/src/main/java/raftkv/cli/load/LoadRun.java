@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.AtExit;
 import raftkv.cli.common.CommandText;
+import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
@@ -34,12 +36,20 @@ public final class LoadRun {
 
   private final RootCommand root;
   private final String name;
-  private final LoadEntry.Style style;
+  private final Options options;
 
-  public LoadRun(RootCommand root, String name, LoadEntry.Style style) {
+  /**
+   * How a file is loaded.
+   *
+   * @param keyPrefix is put before each key
+   * @param force whether a file with warnings may overwrite keys
+   */
+  public record Options(LoadEntry.Style style, String keyPrefix, boolean force, boolean dryRun) {}
+
+  public LoadRun(RootCommand root, String name, Options options) {
     this.root = root;
     this.name = name;
-    this.style = style;
+    this.options = options;
   }
 
   /**
@@ -63,42 +73,90 @@ public final class LoadRun {
         new LoadEntry.Limits(
             orElse(said.getMaxKeyBytes(), DEFAULT_KEY_BYTES),
             orElse(said.getMaxValueBytes(), DEFAULT_VALUE_BYTES));
-    try (LoadFile file = LoadFile.open(name, root.terminal().in(), style, limits)) {
-      LoadFile.Facts facts = file.check();
+    try (LoadFile file =
+        LoadFile.open(name, root.terminal().in(), options.style(), limits, options.keyPrefix())) {
+      LoadFile.Facts facts = check(file);
+      boolean mayOverwrite = options.force() || facts.warnings().isEmpty();
+      if (options.dryRun()) {
+        return dryRun(file, mayOverwrite);
+      }
       LoadIdentity identity =
           clientId == null
               ? LoadIdentity.fresh(status.getHeader().getAppliedIndex(), facts.digest())
               : LoadIdentity.given(clientId, sessionStart, facts, file.name());
+      if (!mayOverwrite && !identity.resumesAcceptedFile()) {
+        compare(file, LoadPreview.refusingOverwrites(root));
+      }
       return load(file, facts, identity, orElse(said.getSessionWindow(), DEFAULT_WINDOW));
     }
   }
 
+  /** Checks all lines, and prints the warnings. */
+  private LoadFile.Facts check(LoadFile file) throws IOException {
+    LoadFile.Facts facts;
+    try {
+      facts = file.check();
+    } catch (UsageError malformed) {
+      String advice = StyleAdvice.about(file, options.style());
+      throw advice == null ? malformed : new UsageError(malformed.getMessage() + "; " + advice);
+    }
+    facts.warnings().forEach(root::note);
+    String advice = facts.warnings().isEmpty() ? null : StyleAdvice.about(file, options.style());
+    if (advice != null) {
+      root.note(advice);
+    }
+    if (facts.entries() == 0) {
+      root.note(FormatWarnings.noEntries(file.name()));
+    }
+    return facts;
+  }
+
+  /** Lists the changes, and then fails if the load would be refused. */
+  private int dryRun(LoadFile file, boolean mayOverwrite) throws IOException {
+    DryRun changes = new DryRun(root);
+    compare(file, new LoadPreview(root, changes::list));
+    changes.printSummary();
+    String updated = changes.firstUpdated();
+    if (updated != null && !mayOverwrite) {
+      throw LoadPreview.refusal(updated);
+    }
+    return ExitCode.DONE;
+  }
+
+  private static void compare(LoadFile file, LoadPreview preview) throws IOException {
+    try (LoadFile.Lines lines = file.lines()) {
+      for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
+        preview.add(entry.key(), entry.value());
+      }
+    }
+    preview.finish();
+  }
+
   private int load(LoadFile file, LoadFile.Facts facts, LoadIdentity identity, int width)
       throws IOException, InterruptedException {
-    ResultPrinter printer = new ResultPrinter(root);
-    if (!facts.doubts().isEmpty()) {
-      printer.note(facts.doubts());
+    if (facts.entries() > 0) {
+      // Not a note, which could be shortened in the middle of the options.
+      root.terminal()
+          .message(
+              ("kv-cli: loading " + facts.entries() + " entries of " + file.name())
+                  + ("; if interrupted, resume with " + resumeOptions(identity)));
+      root.terminal().err().flush();
     }
-    String resume = style.option + CommandText.option("--client-id", identity.clientId());
-    printer.note(
-        facts.entries() == 0
-            ? FormatWarnings.noEntries(file.name())
-            : "loading "
-                + facts.entries()
-                + " entries of "
-                + file.name()
-                + "; if interrupted, resume with "
-                + resume);
+    LoadUndo undo = new LoadUndo(root, false);
+    AtExit interrupt = new AtExit(undo::print);
     Loader.Result result;
     boolean unchanged;
     try (LoadFile.Lines lines = file.lines();
         Progress progress = root.progress(facts.entries())) {
       result =
-          new Loader(root.client().async(), identity, width, facts.entries(), progress).run(lines);
+          new Loader(root.client().async(), identity, width, facts.entries(), progress, undo)
+              .run(lines);
       unchanged =
           result.stop() != null || (lines.isAtEnd() && lines.digest().equals(facts.digest()));
+    } finally {
+      interrupt.forget();
     }
-    print(printer, facts, identity, result);
+    print(facts, identity, result, undo);
     Loader.Stop stop = result.stop();
     if (stop == null && !unchanged) {
       throw new UsageError(file.name() + " changed during the load");
@@ -111,8 +169,15 @@ public final class LoadRun {
             .report(
                 "line " + stop.line() + " of " + file.name() + " ('" + stop.key() + "')",
                 stop.failure());
-    printer.note(whatNow(identity.clientId(), stop.failure()));
+    root.note(whatNow(identity.clientId(), stop.failure()));
     return code;
+  }
+
+  private String resumeOptions(LoadIdentity identity) {
+    String prefix = root.escapesKeys() ? Escapes.ofKey(options.keyPrefix()) : options.keyPrefix();
+    return options.style().option
+        + (prefix.isEmpty() ? "" : CommandText.option("--add-prefix", prefix) + " ")
+        + CommandText.option("--client-id", identity.clientId());
   }
 
   private static String whatNow(String clientId, KvException failure) {
@@ -124,8 +189,9 @@ public final class LoadRun {
     };
   }
 
-  private static void print(
-      ResultPrinter printer, LoadFile.Facts facts, LoadIdentity identity, Loader.Result result) {
+  private void print(
+      LoadFile.Facts facts, LoadIdentity identity, Loader.Result result, LoadUndo undo) {
+    ResultPrinter printer = new ResultPrinter(root);
     long done = result.stored() + result.before();
     String sentence = done + " of " + facts.entries() + " entries stored";
     Json json =
@@ -134,9 +200,16 @@ public final class LoadRun {
             .with("stored", result.stored())
             .with("stored_before", result.before())
             .with("client_id", identity.clientId());
+    String command = undo.command();
     printer.print(
         result.before() == 0 ? sentence : sentence + ", " + result.before() + " of them before",
-        json);
+        command == null ? json : json.with("undo", command));
+    if (!printer.isJson()) {
+      undo.print();
+    }
+    if (result.before() > 0 && identity.sessionStart() == null) {
+      root.note("without --session-start, no undo is sure to cover the entries stored before");
+    }
   }
 
   /**

@@ -35,6 +35,7 @@ final class Loader {
   private final AsyncKv kv;
   private final LoadIdentity identity;
   private final Progress progress;
+  private final LoadUndo undo;
   private final Set<String> keysInFlight = new HashSet<>();
   private final int width;
   private final long entries;
@@ -74,12 +75,19 @@ final class Loader {
    * @param width the width of the session's window
    * @param entries the number of entries in the file
    */
-  Loader(AsyncKv kv, LoadIdentity identity, int width, long entries, Progress progress) {
+  Loader(
+      AsyncKv kv,
+      LoadIdentity identity,
+      int width,
+      long entries,
+      Progress progress,
+      LoadUndo undo) {
     this.kv = kv;
     this.identity = identity;
     this.width = width;
     this.entries = entries;
     this.progress = progress;
+    this.undo = undo;
     this.window = resumedAt(0);
   }
 
@@ -100,11 +108,13 @@ final class Loader {
         break;
       }
       if (number <= floor()) {
+        undo.cover(entry.key());
         continue;
       }
       if (!waitForRoom(entry)) {
         break;
       }
+      undo.cover(entry.key());
       send(entry, lines.number());
       if (number == 1) {
         // The first answer tells how many entries an earlier load stored.
@@ -193,6 +203,7 @@ final class Loader {
     if (result != null) {
       window.settle(id.seqNum());
       count(result.by().isRepeated());
+      undo.storedAfter(result.modIndex() - 1);
     } else if (failure instanceof KvException why) {
       failed(entry, line, id, why);
     } else {
@@ -203,6 +214,12 @@ final class Loader {
 
   private void failed(LoadEntry entry, long line, RequestId id, KvException why) {
     long forgotten = floorIn(why);
+    Long start = identity.sessionStart();
+    boolean mayBeStored = forgotten > 0 || why.outcome() != Outcome.NOT_APPLIED;
+    if (id.seqNum() == 1 && mayBeStored && start != null) {
+      // The first entry is stored before all others, but its index is not known.
+      undo.storedAfter(start);
+    }
     if (forgotten > entries) {
       broken =
           new UsageError(

@@ -2,29 +2,37 @@ package raftkv.cli.load;
 
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.InvisibleCharacters;
 
 /**
- * Reasons to doubt that a line to load means what it says. The line is loaded nevertheless, and the
- * user gets a warning. Three rules find data that would be changed or lost, whatever its format:
+ * Reasons to doubt that a line to load means what it says. Each causes a warning. Four rules find
+ * data that would be changed or lost, whatever its format:
  *
  * <ul>
+ *   <li>{@link #INVISIBLE}: the author of the line cannot see a part of its key or value.
  *   <li>{@link #TAB_IN_VALUE}: no export has a raw tab in a value, so it separates columns.
  *   <li>{@link #BACKSLASH}: outside an export, a backslash that would be dropped may be data.
  *   <li>{@link #REPEATED_KEY}: no export repeats a key, so one of the values would be lost.
  * </ul>
  *
  * <p>The others recognize a format by the beginning of a key or value. An escape there avoids them.
+ * No advice here names an option, because only the whole file shows which one fits: see {@link
+ * StyleAdvice}.
  */
 enum OtherFormat {
   /** Recognized by its bytes, not by a pattern. */
   CODE_PAGE(
       "text in a legacy code page, not UTF-8",
       "such values are stored as bytes; 'iconv -f WINDOWS-1252 -t UTF-8' converts them to text"),
+  INVISIBLE("text with an invisible character", "it becomes part of the key or value: remove it"),
   COMMENT("a comment", "comments are not skipped: remove them first", "#|//|;"),
-  JSON("JSON", "an entry is a key, a space and a value", "[\\[{}\\]][^\\t]*( |$)"),
+  JSON(
+      "JSON",
+      "an entry is a key, a space and a value: see docs/recipes.md",
+      "[\\[{}\\]][^\\t]*( |$)"),
   ASSIGNMENT(
       "KEY=VALUE",
-      "separate key and value with a space, not =, or use 'load --format properties'",
+      "a space ends the key, not =; docs/recipes.md converts a .env file",
       "(?!\\\\)(export |set )?[^ \\t=]+( =|\\t=[ \\t]|=[^ \\t]*( |$))"),
   YAML("YAML", "separate key and value with only a space", "---|- |(?!\\\\)[^ \\t]+( : |:( |$))"),
   CSV("CSV", "separate key and value with a space or tab", "[^ \\t,;]+[,;][^ \\t]*( |$)"),
@@ -36,10 +44,6 @@ enum OtherFormat {
       "columns or indented text",
       "the first space ends the key, and everything after it is the value",
       "[ \\t]|[^ \\t]+[ \\t]{2,}[^ \\t]"),
-  NO_BREAK_SPACE(
-      "a key with non-ASCII whitespace",
-      "only a space or tab ends the key",
-      "[^ \\t\\\\]*[\u00a0\u2000-\u200a\u202f\u3000]"),
   BLANK_END(
       "text with trailing whitespace",
       "it becomes part of the value",
@@ -62,8 +66,7 @@ enum OtherFormat {
   TAB_IN_VALUE(
       "more than two columns, or a key with a space",
       "the first space or tab ends the key: write \\s for a space in a key, \\t for a tab in a value"),
-  BACKSLASH(
-      "text with a literal backslash", "it starts an escape: write \\\\, or load lines with --raw"),
+  BACKSLASH("text with a literal backslash", "it starts an escape: write \\\\"),
   REPEATED_KEY("a key that an earlier line has too", "the later value replaces the earlier");
 
   /** The number of characters that are checked. */
@@ -72,6 +75,8 @@ enum OtherFormat {
   /** A value that starts with a drive or a server is a path, whatever its escapes look like. */
   private static final Pattern WINDOWS_PATH =
       Pattern.compile("[^ \\t=]+[ \\t=]+([A-Za-z]:|\\\\\\\\[\\w.-]+)\\\\[^\\\\]");
+
+  private static final Pattern PROPERTY_SEPARATOR = Pattern.compile("^\\s*[=:]?\\s*");
 
   private final String title;
   private final String help;
@@ -88,9 +93,9 @@ enum OtherFormat {
     this.pattern = Pattern.compile(beginning, Pattern.DOTALL);
   }
 
-  /** The name of the format, after "looks like". */
-  String title() {
-    return title;
+  /** The name of the format, after "looks like", for the line that {@link #of} has judged. */
+  String title(String line, LoadEntry.Style style) {
+    return this == INVISIBLE ? title + ", " + invisibleIn(line, style) : title;
   }
 
   /** The advice for the user. */
@@ -106,25 +111,58 @@ enum OtherFormat {
     };
   }
 
+  /** Whether an export has such lines too, if its keys and values look like that. */
+  private boolean mayBeExported() {
+    return switch (this) {
+      case JSON, ASSIGNMENT, YAML, CSV, QUOTES -> true;
+      default -> false;
+    };
+  }
+
   /** Returns the format that a line resembles, or null. The line has no line end. */
   static @Nullable OtherFormat of(String line, LoadEntry.Style style, boolean isExport) {
+    if (invisibleIn(line, style) != null) {
+      return INVISIBLE;
+    }
+    int value = endOfKey(line, style) + 1;
+    boolean isExported = isExport && line.startsWith("\t", value - 1);
     // The dots keep patterns from matching the end of the shortened line.
     String beginning =
         line.length() > CHECKED_LENGTH ? line.substring(0, CHECKED_LENGTH) + "..." : line;
     for (OtherFormat format : values()) {
-      if (format.concerns(style) && format.pattern.matcher(beginning).lookingAt()) {
+      boolean applies = format.concerns(style) && !(isExported && format.mayBeExported());
+      if (applies && format.pattern.matcher(beginning).lookingAt()) {
         return format;
       }
     }
     if (style == LoadEntry.Style.PROPERTIES) {
       return dropsBackslash(line, 0, style) ? BACKSLASH : null;
     }
-    int value = line.split("[ \t]", 2)[0].length() + 1;
     if (line.indexOf('\t', value) >= 0) {
       return TAB_IN_VALUE;
     }
     boolean hasEscapes = style == LoadEntry.Style.ESCAPED && !isExport;
     return hasEscapes && dropsBackslash(line, value, style) ? BACKSLASH : null;
+  }
+
+  private static @Nullable String invisibleIn(String line, LoadEntry.Style style) {
+    int end = endOfKey(line, style);
+    String inKey = InvisibleCharacters.inKey(line.substring(0, end));
+    String value = line.substring(end);
+    if (style == LoadEntry.Style.PROPERTIES) {
+      value = PROPERTY_SEPARATOR.matcher(value).replaceFirst("");
+    }
+    return inKey == null ? InvisibleCharacters.inValue(value) : inKey;
+  }
+
+  private static int endOfKey(String line, LoadEntry.Style style) {
+    boolean isProperty = style == LoadEntry.Style.PROPERTIES;
+    String separators = isProperty ? " \t\f=:" : " \t";
+    int at = 0;
+    while (at < line.length() && separators.indexOf(line.charAt(at)) < 0) {
+      at += isProperty && line.charAt(at) == '\\' ? 2 : 1;
+    }
+    return Math.min(at, line.length());
   }
 
   /**

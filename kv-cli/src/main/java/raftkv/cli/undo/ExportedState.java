@@ -3,6 +3,7 @@ package raftkv.cli.undo;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.CommandText;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.load.LoadEntry;
 import raftkv.cli.load.LoadFile;
@@ -25,11 +26,14 @@ final class ExportedState implements RevertPlan.State {
   private byte[] lastKey = {};
   private boolean wasLeased;
 
+  /** An ignored key that no export of the file's prefix would have. It may be a misspelled one. */
+  private @Nullable String strayKey;
+
   ExportedState(LoadFile.Lines lines, String name, KeyRange keys) {
     this.lines = lines;
     this.name = name;
     this.keys = keys;
-    this.selected = Keys.toBytes(KeyOrPrefix.text(keys));
+    this.selected = Keys.toBytes(CommandText.keyOrPrefix(keys));
   }
 
   @Override
@@ -53,6 +57,9 @@ final class ExportedState implements RevertPlan.State {
       if (order > 0 && isSelected(key)) {
         return new KvEntry(entry.key(), entry.value(), 0, 0, 0, wasLeased ? SOME_LEASE : 0);
       }
+      if (order > 0 && !lines.prefixes().isEmpty() && !isCovered(key)) {
+        strayKey = entry.key();
+      }
     }
   }
 
@@ -60,17 +67,25 @@ final class ExportedState implements RevertPlan.State {
     return keys instanceof KeyRange.Key ? Arrays.equals(key, selected) : startsWith(key, selected);
   }
 
-  /** Refuses to delete a key that the file does not cover. Called after the last entry. */
+  private boolean isCovered(byte[] key) {
+    return lines.prefixes().stream().anyMatch(prefix -> startsWith(key, prefix));
+  }
+
+  /** Refuses to delete a key that the file may not cover. Called after the last entry. */
   void checkDeletion(String key) {
-    if (lines.prefixes().stream().noneMatch(prefix -> startsWith(Keys.toBytes(key), prefix))) {
-      String cause =
-          lines.prefixes().isEmpty()
-              ? " does not record its prefix"
-              : " has only keys with prefix '" + Keys.of(lines.prefixes().get(0)) + "'";
-      throw new UsageError(
-          (name + cause + ", and '" + key + "' would be deleted: ")
-              + "check the file and the prefix, or use --force (nothing was changed)");
+    String cause;
+    if (lines.prefixes().isEmpty()) {
+      cause = " does not record its prefix";
+    } else if (!isCovered(Keys.toBytes(key))) {
+      cause = " has only keys with prefix '" + Keys.of(lines.prefixes().get(0)) + "'";
+    } else if (strayKey != null) {
+      cause = " has '" + strayKey + "' outside its own prefix";
+    } else {
+      return;
     }
+    throw new UsageError(
+        (name + cause + ", and '" + key + "' would be deleted: ")
+            + "check the file and the prefix, or use --force (nothing was changed)");
   }
 
   private static boolean startsWith(byte[] key, byte[] prefix) {

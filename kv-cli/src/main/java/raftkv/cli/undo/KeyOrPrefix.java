@@ -32,9 +32,4 @@ final class KeyOrPrefix {
     }
     throw new UsageError("give either a key or --prefix PREFIX");
   }
-
-  /** Returns the key or the prefix. */
-  static String text(KeyRange keys) {
-    return keys instanceof KeyRange.Key one ? one.key() : ((KeyRange.Prefix) keys).prefix();
-  }
 }

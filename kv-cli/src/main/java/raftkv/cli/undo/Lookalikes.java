@@ -9,9 +9,6 @@ import raftkv.export.ExportFormat;
 
 /** Texts that differ although a reader cannot see it, and escapes that make it visible. */
 public final class Lookalikes {
-  /** Letters, marks and symbols that fonts draw as nothing or as a space. */
-  private static final String FILLERS = "\u034f\u115f\u1160\u17b4\u17b5\u2800\u3164\uffa0";
-
   private static final Pattern GRAPHEME = Pattern.compile("\\X");
 
   private Lookalikes() {}
@@ -39,11 +36,9 @@ public final class Lookalikes {
       return c <= ' ';
     }
     int type = Character.getType(c);
-    return type == Character.CONTROL
+    return ExportFormat.isInvisible(c)
         || type == Character.FORMAT
         || type == Character.SURROGATE
-        || Character.isSpaceChar(c)
-        || FILLERS.indexOf(c) >= 0
         // Variation selectors.
         || (c >= 0xfe00 && c <= 0xfe0f)
         || (c >= 0xe0100 && c <= 0xe01ef);

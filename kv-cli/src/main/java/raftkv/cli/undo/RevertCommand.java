@@ -12,11 +12,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.AtExit;
+import raftkv.cli.common.CommandText;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.FileError;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.Pages;
 import raftkv.cli.common.Progress;
 import raftkv.cli.common.ResultPrinter;
@@ -83,7 +85,8 @@ public final class RevertCommand implements Subcommand {
 
   @Option(
       names = "--force",
-      description = "With --from: also delete keys outside the prefix of the file.")
+      description =
+          "With --from: go on despite warnings, and delete keys outside the file's prefix.")
   private boolean force;
 
   @Override
@@ -129,6 +132,9 @@ public final class RevertCommand implements Subcommand {
     private final Json summary = new Json();
     private long listed;
 
+    /** Whether a file that may have been misread would overwrite or delete keys. */
+    private boolean isUnsafe;
+
     Run(RootCommand shared, KeyRange keys, RevertPlan plan) {
       this.shared = shared;
       this.keys = keys;
@@ -145,6 +151,11 @@ public final class RevertCommand implements Subcommand {
       }
       plan.forEach(this::list);
       describePlan();
+      if (isUnsafe) {
+        throw new UsageError(
+            "the file has warnings, and would overwrite or delete keys: correct it, or add --force"
+                + " (nothing was changed)");
+      }
       if (dryRun || plan.writes() == 0) {
         String text = plan.writes() == 0 ? "nothing to revert" : "dry run: nothing was changed";
         summary.with("atomic", plan.isAtomic()).with("dry_run", dryRun);
@@ -165,9 +176,7 @@ public final class RevertCommand implements Subcommand {
               LoadFile.open(name, shared.terminal().in(), LoadEntry.Style.ESCAPED, FILE_LIMITS);
           LoadFile.Lines lines = file.lines()) {
         LoadFile.Facts facts = file.check();
-        if (!facts.doubts().isEmpty()) {
-          results.note(facts.doubts());
-        }
+        facts.warnings().forEach(results::note);
         ExportedState target = new ExportedState(lines, file.name(), keys);
         CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
         compare(now, target, facts.entries());
@@ -177,6 +186,8 @@ public final class RevertCommand implements Subcommand {
                 target.checkDeletion(change.key());
               }
             });
+        boolean destroys = plan.count(Action.UPDATE) + plan.count(Action.DELETE) > 0;
+        isUnsafe = destroys && !force && !facts.warnings().isEmpty();
         if (mayMeanPrefix()) {
           try (LoadFile.Lines again = file.lines()) {
             refuseIfChanged(
@@ -191,7 +202,7 @@ public final class RevertCommand implements Subcommand {
     }
 
     private KeyRange keysBelow() {
-      String key = KeyOrPrefix.text(keys);
+      String key = CommandText.keyOrPrefix(keys);
       return KeyRange.prefix(key.endsWith("/") ? key : key + "/");
     }
 
@@ -202,7 +213,7 @@ public final class RevertCommand implements Subcommand {
         if (below.writes() > 0) {
           throw new UsageError(
               ("this key has not changed, but " + keyCount(below.writes()) + " below it did: ")
-                  + ("use --prefix " + Escapes.ofKey(KeyOrPrefix.text(keysBelow()))));
+                  + ("use --prefix " + Escapes.ofKey(CommandText.keyOrPrefix(keysBelow()))));
         }
       } catch (KvException failure) {
         // A user may have rights on the one key only.
@@ -278,6 +289,9 @@ public final class RevertCommand implements Subcommand {
         throws IOException {
       RevertPlan.State current = RevertPlan.stateAt(shared.client(), keys, now.by().appliedIndex());
       long total = now.count() + entries;
+      if (now.count() == 0 && keys instanceof KeyRange.Prefix selected) {
+        KeyHints.aboutPrefix(shared, selected.prefix());
+      }
       try (Progress bar = progress("entries compared", total)) {
         plan.compare(current, target, done -> bar.show(Math.min(done, total), System.nanoTime()));
         bar.end(total, System.nanoTime());

@@ -45,7 +45,8 @@ public final class UndoPrinter {
   /** Prints how to get a state that is older than the history. */
   void printArchiveHint(String until) {
     hint("an older state can be recovered from an archive ('kv-cli backup --follow') or a backup:");
-    String prefix = CommandText.option("--prefix", Escapes.printable(KeyOrPrefix.text(keys)));
+    String prefix =
+        CommandText.option("--prefix", Escapes.printable(CommandText.keyOrPrefix(keys)));
     String time = CommandText.option("--until", until);
     root.terminal().message("  kv-server extract ARCHIVE " + prefix + " " + time + " > FILE");
     root.terminal().message("  " + revertCommand("--from FILE"));
@@ -63,14 +64,6 @@ public final class UndoPrinter {
   }
 
   private String revertCommand(String target) {
-    String text = KeyOrPrefix.text(keys);
-    boolean escapes = root.escapesKeys() || !Escapes.visible(text).equals(text);
-    String key = escapes ? Escapes.ofKey(text) : text;
-    String start = CommandText.kvCli(root) + (escapes ? " --escape-keys" : "") + " revert ";
-    if (keys instanceof KeyRange.Prefix) {
-      return start + CommandText.option("--prefix", key) + " " + target;
-    }
-    String word = CommandText.word(key);
-    return start + (key.startsWith("-") ? target + " -- " + word : word + " " + target);
+    return CommandText.revert(root, keys, target);
   }
 }

@@ -49,6 +49,8 @@ class ExportTest {
     }
     Map<String, KvValue> entries = new LinkedHashMap<>();
     entries.put("\ufeffmark", KvValue.of("\ufefftoo"));
+    entries.put("\u200ea\u00a0b\u2060", KvValue.of("\u00a0a\u00a0b\u200b"));
+    entries.put("\u3000", KvValue.of("\u00ad"));
     entries.put("bytes", KvValue.of(allBytes));
     entries.put("bytes that are text", KvValue.of("a\tb ".getBytes(StandardCharsets.UTF_8)));
     entries.put("no bytes", KvValue.of(new byte[0]));

@@ -164,7 +164,7 @@ class LoadFormatsTest {
         "\"full name\" John|quoted text",
         "name    John|columns",
         "'name John '|text with trailing whitespace",
-        "full\u00a0name John|a key with non-ASCII whitespace",
+        "full\u00a0name John|text with an invisible character, U+00A0 NO-BREAK SPACE",
         "path C:\\temp|text with a literal backslash",
         "path \\\\server\\share|text with a literal backslash",
       })
@@ -183,9 +183,8 @@ class LoadFormatsTest {
     assertThat(call.code()).as(call.err()).isZero();
     assertThat(call.out()).isEqualTo("3 of 3 entries stored\n");
     assertThat(call.err().lines().findFirst().orElseThrow())
-        .startsWith("kv-cli: line 2 looks like " + format)
-        .endsWith("loaded anyway");
-    assertThat(call.err().lines()).hasSize(2);
+        .startsWith("kv-cli: warning: line 2 looks like " + format);
+    assertThat(call.err()).containsOnlyOnce("warning");
     assertThat(fixture.cluster().store().applied()).hasSize(3);
   }
 
@@ -194,7 +193,7 @@ class LoadFormatsTest {
   void quotedValueOnTwoLinesCausesAWarning() {
     Call call = load("name \"John\nSmith the elder\"\n", StandardCharsets.UTF_8);
 
-    assertThat(call.err()).startsWith("kv-cli: line 1 looks like quoted text");
+    assertThat(call.err()).startsWith("kv-cli: warning: line 1 looks like quoted text");
   }
 
   @Test
@@ -207,16 +206,21 @@ class LoadFormatsTest {
     try (LoadFile file =
         LoadFile.open(
             "-", new ByteArrayInputStream(bytes), LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
-      assertThat(file.check().doubts()).startsWith("line " + (max + 3) + " looks like a key that");
+      assertThat(file.check().warnings())
+          .singleElement()
+          .asString()
+          .startsWith("warning: line " + (max + 3) + " looks like a key that");
     }
   }
 
   @Test
-  void severalFormatsAreOneLine() {
+  void eachFormatGetsOneWarning() {
     Call call = load("# a b\n# c d\n# e f\nk \"v\"\n", StandardCharsets.UTF_8);
 
-    assertThat(call.err().lines().findFirst().orElseThrow())
-        .contains("line 1 and 2 more look like a comment", "; line 4 looks like quoted text");
+    assertThat(call.err())
+        .containsOnlyOnce("like a comment")
+        .contains(
+            "line 1 and 2 more look like a comment", "warning: line 4 looks like quoted text");
   }
 
   @ParameterizedTest
@@ -230,9 +234,9 @@ class LoadFormatsTest {
         "{\"name\":\"John\"}|JSON",
         "name:|YAML",
         "' indented text'|indented text",
-        "name\u00a0John|only a space or tab ends the key",
-        "path C:\\dir|--raw to disable escapes",
-        "path \\x|--raw disables escapes",
+        "name\u00a0John|U+00A0 NO-BREAK SPACE",
+        "path C:\\dir|use --raw",
+        "path \\x|use --raw",
       })
   void malformedLineIsRefusedWithAdvice(String line, String help) {
     Call call = load("k v\n" + line + "\n", StandardCharsets.UTF_8);

@@ -131,7 +131,9 @@ class LoadPropertiesTest {
 
       Call call = fixture.call("load", "--format", "properties", "-");
 
-      assertThat(call.err()).hasLineCount(1).contains("with --format properties --client-id");
+      assertThat(call.err())
+          .doesNotContain("warning")
+          .contains("with --format properties --client-id");
       assertThat(fixture.call("list").out()).isEqualTo("app/db/host\tdb1\napp/motd\thello world\n");
       String id = call.err().replaceAll("(?s).*--client-id (\\S+).*", "$1");
       assertThat(fixture.call("load", "--client-id", id, "-").err()).contains("--format differ");

@@ -132,6 +132,7 @@ class LoadTest {
     assertThat(first.code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(first.out()).isEqualTo(done + " of 300 entries stored\n");
     assertThat(first.err()).contains("line 101 of").contains("to resume, repeat");
+    assertThat(first.err()).contains("to undo: kv-cli revert --prefix key --to ");
     assertThat(second.code()).isZero();
     assertThat(second.out()).isEqualTo("300 of 300 entries stored, " + done + " of them before\n");
     assertThat(fixture.cluster().store().applied()).hasSize(300).doesNotHaveDuplicates();
@@ -166,6 +167,7 @@ class LoadTest {
 
     assertThat(call.code()).isZero();
     assertThat(call.out()).isEqualTo("60 of 60 entries stored, 40 of them before\n");
+    assertThat(call.err()).contains("no undo is sure to cover the entries stored before");
     assertThat(puts().stream().map(PutRequest::getSeqNum).distinct().sorted())
         .containsExactlyElementsOf(
             IntStream.concat(IntStream.of(1), IntStream.rangeClosed(41, 60))
@@ -285,7 +287,7 @@ class LoadTest {
             "999");
 
     assertThat(second.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(second.err()).contains("its contents, --raw or --format differ");
+    assertThat(second.err()).contains("its contents, --add-prefix, --raw or --format differ");
     assertThat(third.code()).isEqualTo(ExitCode.USAGE);
     assertThat(fixture.cluster().store().applied()).hasSize(3);
   }
@@ -300,7 +302,7 @@ class LoadTest {
         .node(1)
         .next(Treatment.answer(), refusal("OVERLOADED"), refusal("OVERLOADED"));
 
-    Call call = fixture.call("load", file.toString());
+    Call call = fixture.call("load", "--force", file.toString());
 
     assertThat(call.code()).isZero();
     assertThat(stored("k").getValue()).isEqualTo("second");

@@ -1,26 +1,24 @@
-package raftkv.cli;
+package raftkv.cli.common;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
-import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.ResultPrinter;
 
 /**
  * Sends several requests at once and reports their results in order. The number in flight is
  * limited, so that the timeout of a request starts only when the client can send it, and the
  * responses fit into the heap.
  */
-final class BulkRequests {
+public final class BulkRequests {
   /**
    * The width for small responses: twice the number that a client has in flight, so that it stays
    * busy while the oldest request is awaited.
    */
-  static final int SMALL_RESPONSES = 128;
+  public static final int SMALL_RESPONSES = 128;
 
   /** The width for responses with a value, which may have 1.75 MiB. */
-  static final int LARGE_RESPONSES = 16;
+  public static final int LARGE_RESPONSES = 16;
 
   private final int width;
   private final Deque<IntSupplier> inFlight = new ArrayDeque<>();
@@ -33,7 +31,7 @@ final class BulkRequests {
    */
   private boolean unavailable;
 
-  BulkRequests(int width) {
+  public BulkRequests(int width) {
     this.width = width;
   }
 
@@ -43,7 +41,7 @@ final class BulkRequests {
    * @param request sends the request; its result waits for the answer, reports it and returns the
    *     exit code
    */
-  void send(Supplier<IntSupplier> request) {
+  public void send(Supplier<IntSupplier> request) {
     if (inFlight.size() == width) {
       endOldest();
     }
@@ -55,7 +53,7 @@ final class BulkRequests {
   }
 
   /** Waits for all requests and returns the most severe exit code. */
-  int end(ResultPrinter printer) {
+  public int end(ResultPrinter printer) {
     while (!inFlight.isEmpty()) {
       endOldest();
     }

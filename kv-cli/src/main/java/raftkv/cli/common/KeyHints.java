@@ -1,0 +1,50 @@
+package raftkv.cli.common;
+
+import raftkv.client.KeyRange;
+
+/**
+ * Hints for people who take keys for files: a key names no folder, and a prefix has no wildcards. A
+ * hint is only a note on stderr, because a key may well end in a slash or contain an asterisk.
+ */
+public final class KeyHints {
+  private KeyHints() {}
+
+  /**
+   * Gives a hint after a key was not found.
+   *
+   * @param forPrefix the command that does the same for a prefix, such as {@code del --prefix}
+   */
+  public static void aboutKey(RootCommand root, String key, String forPrefix) {
+    if (key.endsWith("/") || key.contains("*")) {
+      String prefix = beforeWildcard(root, key);
+      // A pattern such as a*z selects fewer keys than its prefix, which must not be deleted.
+      boolean isWhole = key.indexOf('*') < 0 || key.indexOf('*') == key.length() - 1;
+      String command = CommandText.kvCli(root) + " " + (isWhole ? forPrefix : "list");
+      root.note("a key is not a folder or a pattern; for a prefix, use: " + command + " " + prefix);
+    }
+  }
+
+  /** Gives a hint if a prefix has matched nothing so far. */
+  public static void aboutPrefix(RootCommand root, String prefix) {
+    if (prefix.contains("*")) {
+      root.note(
+          "* is not a wildcard; the prefix "
+              + beforeWildcard(root, prefix)
+              + " selects all keys that start with it");
+    }
+  }
+
+  /** Gives the hint for a command that takes a key or --prefix, and has found no key. */
+  public static void about(RootCommand root, KeyRange keys, String command) {
+    if (keys instanceof KeyRange.Key one) {
+      aboutKey(root, one.key(), command + " --prefix");
+    } else {
+      aboutPrefix(root, CommandText.keyOrPrefix(keys));
+    }
+  }
+
+  private static String beforeWildcard(RootCommand root, String text) {
+    String prefix = text.split("\\*", 2)[0];
+    return CommandText.word(root.escapesKeys() ? Escapes.ofKey(prefix) : prefix);
+  }
+}
