@@ -112,6 +112,7 @@ public final class Cli {
       // Building the model of a command takes milliseconds, so only the named one is built.
       if (all || name.equals(named)) {
         line.addSubcommand(name, Commands.create(name));
+        CommandHelp.install(line.getCommandSpec().subcommands().get(name).getCommandSpec());
       }
     }
     Commands.listInHelp(line.getCommandSpec());
@@ -173,8 +174,7 @@ public final class Cli {
     CommandLine.Model.CommandSpec command = mistake.getCommandLine().getCommandSpec();
     String sentence = ArgumentErrors.describe(mistake, args);
     terminal.message("kv-cli: " + Excerpt.of(sentence));
-    boolean isMistypedOption = sentence.matches("unknown option '(--.*|-[a-z])', did you mean .*");
-    if (sentence.startsWith("unknown option") && !isMistypedOption && command.parent() != null) {
+    if (ArgumentErrors.mayBeValue(sentence, command)) {
       terminal.message("  Put '--' before a value that starts with '-'.");
     }
     terminal.message("  Try '" + command.qualifiedName() + " --help'.");

@@ -7,6 +7,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.ReadFlags;
 import raftkv.cli.common.ResultPrinter;
@@ -38,6 +39,9 @@ final class CountCommand implements Subcommand {
             .with("count", result.count())
             .with("node", result.by().nodeId());
     new ResultPrinter(shared).print(Long.toString(result.count()), json);
+    if (result.count() == 0) {
+      KeyHints.aboutPrefix(shared, prefix);
+    }
     return ExitCode.DONE;
   }
 }

@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -15,8 +16,17 @@ import raftkv.cli.common.UsageError;
 final class HelpCommand implements Subcommand {
   @Spec private CommandLine.Model.@Nullable CommandSpec spec;
 
-  @Parameters(arity = "0..1", paramLabel = "COMMAND", description = "Default: kv-cli itself.")
+  @Parameters(
+      index = "0",
+      arity = "0..1",
+      paramLabel = "COMMAND",
+      description = "Default: kv-cli itself.")
   private String command = "";
+
+  /** As in "help lease grant". The help of a command covers all its actions. */
+  @Parameters(index = "1..*", hidden = true)
+  @SuppressWarnings("UnusedVariable") // Parsed only to be accepted.
+  private List<String> action = List.of();
 
   @Override
   public boolean changesCluster() {

@@ -7,6 +7,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.Pages;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.ReadFlags;
@@ -95,6 +96,9 @@ final class ListCommand implements Subcommand {
           unlisted.add(entry);
         }
       }
+    }
+    if (left == limit && limit > 0) {
+      KeyHints.aboutPrefix(shared, selection.get(shared));
     }
     boolean isPlainText = !printer.isJson() && !shared.terminal().isOutTerminal();
     if (isPlainText && !unlisted.isEmpty() && !shared.terminal().out().checkError()) {

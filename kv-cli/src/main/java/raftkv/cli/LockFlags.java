@@ -14,8 +14,8 @@ final class LockFlags {
   @Option(
       names = "--wait",
       paramLabel = "TIME",
-      converter = DurationText.class,
-      description = "Give up after this time, with exit code 1. Default: no limit.")
+      converter = DurationText.Wait.class,
+      description = "Give up after this time, with exit code 1; 0 tries once. Default: no limit.")
   private @Nullable Duration patience;
 
   @Option(

@@ -11,6 +11,7 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
@@ -66,6 +67,7 @@ final class WatchCommand implements Subcommand {
     String prefix = selection.get(shared);
     ResultPrinter printer = new ResultPrinter(shared);
     WatchOptions options = WatchOptions.from(fromIndex);
+    KeyHints.aboutPrefix(shared, prefix);
     long left = limit;
     try (Watch watch = shared.client().watch(KeyRange.prefix(prefix), options)) {
       // Stops when the reader has closed the output.

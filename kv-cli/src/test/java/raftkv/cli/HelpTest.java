@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import picocli.CommandLine.Command;
+import raftkv.cli.CallFixture.Call;
 
 /** The help texts. */
 class HelpTest {
@@ -24,6 +25,37 @@ class HelpTest {
     assertThat(command.description()).allMatch(text -> text.endsWith("."));
     assertThat(command.footer()).allMatch(text -> text.matches("| .{1,78}|[^ ].*[.:]"));
     assertThat(command.customSynopsis()).allMatch(text -> ("Usage: " + text.strip()).length() < 80);
+  }
+
+  @Test
+  void helpOfACommandHasItsOwnOptionsAndAnExample() {
+    try (CallFixture fixture = new CallFixture()) {
+      String help = fixture.call("help", "lock").out();
+
+      assertThat(help.lines().map(String::strip).filter(line -> line.matches("--\\w+=.*")))
+          .map(line -> line.split("=", 2)[0])
+          .containsExactly("--ttl", "--value", "--wait");
+      assertThat(help).contains("see 'kv-cli --help'", "\n  kv-cli lock deploy -- ./deploy.sh\n");
+      assertThat(fixture.call("lock", "--help").out()).isEqualTo(help);
+      assertThat(fixture.call("help", "lease", "grant").out()).contains("kv-cli lease grant 60s");
+    }
+  }
+
+  /** With -hv, a command is only parsed. Unlike -h alone, it does not excuse unknown arguments. */
+  @Test
+  void everyExampleIsAValidCommand() {
+    try (CallFixture fixture = new CallFixture()) {
+      CommandHelp.EXAMPLES.forEach(
+          (name, examples) -> {
+            for (String example : examples) {
+              String line = name + " -hv " + example.replaceFirst(" [<>] .*", "");
+              Call call = fixture.call(new ShellLine(Word.all(line)).arguments());
+
+              assertThat(call.err()).as(line).isEmpty();
+              assertThat(call.out()).contains("\n  kv-cli " + name + " " + example + "\n");
+            }
+          });
+    }
   }
 
   @Test

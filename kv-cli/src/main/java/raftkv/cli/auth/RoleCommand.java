@@ -9,6 +9,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
@@ -117,6 +118,12 @@ public final class RoleCommand implements Subcommand {
     }
     if (key.isEmpty() && !prefix) {
       throw new UsageError("the key is empty: add --prefix to name every key");
+    }
+    if (prefix) {
+      KeyHints.aboutPrefix(call.context(), key);
+    } else if (key.endsWith("*") || key.endsWith("/")) {
+      call.context()
+          .note("this names one key; for all keys below it, write PREFIX --prefix, without *");
     }
     return prefix ? KeyRange.prefix(key) : KeyRange.key(key);
   }

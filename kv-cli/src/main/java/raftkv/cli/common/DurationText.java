@@ -14,6 +14,15 @@ public final class DurationText implements CommandLine.ITypeConverter<Duration> 
     }
   }
 
+  /** Parses a time to wait, which may be zero. */
+  public static final class Wait implements CommandLine.ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      boolean isZero = text.matches("0+(\\.0+)?(ms|s|m|h|d)?");
+      return isZero ? Duration.ZERO : new DurationText().convert(text);
+    }
+  }
+
   @Override
   public Duration convert(String text) {
     return Durations.parse(text, Durations.MAX_DAYS, CommandLine.TypeConversionException::new);

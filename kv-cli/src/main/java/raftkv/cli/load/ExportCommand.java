@@ -8,6 +8,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.Pages;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.ReadFlags;
@@ -80,6 +81,9 @@ public final class ExportCommand implements Subcommand {
     if (!out.checkError()) {
       new ResultPrinter(shared).note(entries + " entries exported, " + state());
       warnOfLeases(new ResultPrinter(shared));
+    }
+    if (entries == 0) {
+      KeyHints.aboutPrefix(shared, prefix);
     }
     return ExitCode.DONE;
   }

@@ -17,6 +17,7 @@ import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.RemainingTime;
 import raftkv.cli.common.ResultPrinter;
@@ -90,6 +91,9 @@ public final class UsageCommand implements Subcommand {
             .with("omitted_folders", usage.getOmittedFolders())
             .with("total", json(usage.getTotal()));
     new ResultPrinter(shared).printVerbatim(text(usage), json);
+    if (usage.getFoldersCount() == 0) {
+      KeyHints.aboutPrefix(shared, selection.get(shared));
+    }
     return ExitCode.DONE;
   }
 

@@ -11,6 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.Pages;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
@@ -80,6 +81,7 @@ public final class HistoryCommand implements Subcommand {
       }
       if (event == null) {
         printer.hint("no changes from index " + changes.firstIndex() + " on");
+        KeyHints.about(shared, keys, "history");
       }
       for (long count = 1; event != null; event = changes.next(), count++) {
         print(printer, event, times.around(event.index()));
