@@ -78,6 +78,19 @@ abstract class ExamplesFixture {
     return nodes;
   }
 
+  /** Starts the installed etcd at the addresses of etcd1, and waits until it serves. */
+  Job startEtcd() throws IOException {
+    Job etcd =
+        shell.start(
+            """
+            etcd --data-dir etcd --initial-cluster default=http://etcd1:2380 \\
+              --listen-client-urls http://etcd1:2379 --advertise-client-urls http://etcd1:2379 \\
+              --listen-peer-urls http://etcd1:2380 --initial-advertise-peer-urls http://etcd1:2380
+            """);
+    etcd.awaitOutput("serving client traffic");
+    return etcd;
+  }
+
   /** Waits until a new cluster supports all features. */
   void awaitNewestLevel() {
     for (int i = 0; i < addresses.founders().size(); i++) {

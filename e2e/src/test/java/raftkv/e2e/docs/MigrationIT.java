@@ -56,18 +56,6 @@ final class MigrationIT extends ExamplesFixture {
         .isEqualTo("origin\nraft-kv\n");
   }
 
-  private Job startEtcd() throws IOException {
-    Job etcd =
-        shell.start(
-            """
-            etcd --data-dir etcd --initial-cluster default=http://etcd1:2380 \\
-              --listen-client-urls http://etcd1:2379 --advertise-client-urls http://etcd1:2379 \\
-              --listen-peer-urls http://etcd1:2380 --initial-advertise-peer-urls http://etcd1:2380
-            """);
-    etcd.awaitOutput("serving client traffic");
-    return etcd;
-  }
-
   private void createOwnCertificate() throws IOException {
     shell.run(
         """
