@@ -122,7 +122,16 @@ final class ExportEtcdToolTest extends ArchiveFixture {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"fb9f2d8", "819cb270", "5349f795", "22489280", "49de96e2", "0de3e13f", "705b1190"})
+      strings = {
+        "fb9f2d8",
+        "819cb270",
+        "5349f795",
+        "22489280",
+        "49de96e2",
+        "0de3e13f",
+        "705b1190",
+        "b82c7787"
+      })
   void aDirectoryOfAnyReleaseIsExportedWithItsLastWrite(String release) throws IOException {
     Path node = Files.createDirectory(temporary.resolve("node"));
     ReleasedDataTest.unpack(release + ".zip", node);

@@ -58,6 +58,11 @@ import raftkv.state.store.EntrySource;
  * archive's base is of index 2000000060. Then the level rose to 5, a large value was put and
  * deleted, a compare-and-set lost, and a key got a TTL. One put follows the backup and the last
  * snapshot.
+ *
+ * <p>Those of b82c7787 are of one node that was restored from that backup. The archive's base is of
+ * index 3000000067. Then the level rose to 6, a new client id wrote with a session start, another
+ * was refused for lack of one, a large value was put, and a key got a TTL. One put follows the
+ * backup and the last snapshot.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -71,7 +76,8 @@ class ReleasedDataTest {
     "22489280.zip, applied=121 keys=5 sessions=6 hash=489f485371457122e1257646194f13e0",
     "49de96e2.zip, applied=78 keys=6 sessions=5 hash=0b05fc93dfce729a699172bae11eef62",
     "0de3e13f.zip, applied=1000000067 keys=206 sessions=6 hash=61eb2f6aa209c2fb0c0d3856d6f386a3",
-    "705b1190.zip, applied=2000000069 keys=207 sessions=4 hash=f842e1f3f6dbf2f545532837dd024748"
+    "705b1190.zip, applied=2000000069 keys=207 sessions=4 hash=f842e1f3f6dbf2f545532837dd024748",
+    "b82c7787.zip, applied=3000000079 keys=209 sessions=4 hash=8f2c244aaa423d9bdd24ef9cc3388fa8"
   })
   void isWhole(String archive, String state) throws IOException {
     unpack(archive, directory);
@@ -229,6 +235,26 @@ class ReleasedDataTest {
         .contains("index 2000000070: 206 keys, hash ab009ba2e9675f41893c89bccaeae847")
         .contains("cluster f0ace1f1fa4593858d4ac44027d48da9");
     assertThat(state(false, note -> {}).level()).isEqualTo(5);
+  }
+
+  @Test
+  void backupOfLevel6RestoresAtThatLevel() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/b82c7787.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 3000000073: 207 keys, hash fe168f528cee5b59e59ad3bfb1efd150")
+        .contains("cluster b3533fd89e906e5d1277f3dd86252a7d");
+    assertThat(state(false, note -> {}).level()).isEqualTo(6);
+  }
+
+  @Test
+  void archiveReplaysTheRaiseToLevel6(@TempDir Path archive) throws IOException {
+    unpack("b82c7787-archive.zip", archive);
+
+    assertThat(restore(archive))
+        .contains("index 3000000079: 208 keys, hash 9ca9130482a93af81134c82a3f1a123c")
+        .contains("cluster f9ace623bc522203301e354882e0e743");
+    assertThat(state(false, note -> {}).level()).isEqualTo(6);
   }
 
   private void assertRestoredAtLevel4() throws IOException {
