@@ -98,7 +98,16 @@ public final class EtcdFlags {
           new Row(
               "--enable-v2 --v2-deprecation --proxy*",
               "the v2 API and its proxy are not supported"),
-          new Row("--experimental-* --feature-gates", "there is no equivalent; remove it"));
+          // etcd 3.6 has dropped the prefix "experimental-" from the flags that are named here.
+          new Row(
+              "--experimental-* --feature-gates --bootstrap-defrag-threshold-megabytes"
+                  + " --compact-hash-check-time --compaction-batch-limit --compaction-sleep-interval"
+                  + " --corrupt-check-time --distributed-tracing-* --downgrade-check-time"
+                  + " --enable-distributed-tracing --max-learners --memory-mlock"
+                  + " --peer-skip-client-san-verification --snapshot-catchup-entries"
+                  + " --warning-apply-duration --warning-unary-request-duration"
+                  + " --watch-progress-notify-interval",
+              "there is no equivalent; remove it"));
 
   private EtcdFlags() {}
 

@@ -194,6 +194,31 @@ final class DryRunTest extends DryRunFixture {
   }
 
   @Test
+  void flagThatIsNoLongerExperimentalIsTreatedAsBefore() throws IOException {
+    String names =
+        """
+        bootstrap-defrag-threshold-megabytes compact-hash-check-time
+        compaction-batch-limit compaction-sleep-interval
+        corrupt-check-time distributed-tracing-address
+        distributed-tracing-instance-id distributed-tracing-sampling-rate
+        distributed-tracing-service-name downgrade-check-time
+        enable-distributed-tracing max-learners
+        memory-mlock peer-skip-client-san-verification
+        snapshot-catchup-entries warning-apply-duration
+        warning-unary-request-duration watch-progress-notify-interval
+        """;
+    String flags = "--no-checksum -- " + MEMBER_B + names.replaceAll("(\\S+)\\s+", " --PREFIX$1=1");
+
+    Run before = run(three().build(), flags.replace("PREFIX", "experimental-").split(" "));
+    Run now = run(three().build(), flags.replace("PREFIX", "").split(" "));
+
+    assertThat(now.code()).isEqualTo(before.code()).isEqualTo(ExitCode.CLEAN);
+    assertThat(now.section("Settings that are not carried over"))
+        .contains("--corrupt-check-time=1: there is no equivalent")
+        .doesNotContain("unknown");
+  }
+
+  @Test
   void oneAddressForClientsAndPeersIsNoRisk() throws IOException {
     Run run = withFlags(three(), MEMBER_B + " --listen-client-urls http://10.0.0.2:2379");
 
