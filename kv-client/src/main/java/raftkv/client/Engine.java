@@ -46,6 +46,7 @@ final class Engine implements AutoCloseable {
   private final Login login;
   private final RandomGenerator random = new SplittableRandom();
   private final SessionPool sessions;
+  private final SeenIndex seenIndex;
   private final SharedTimer timer;
   private final Set<PendingRequest<?, ?, ?>> pending = new LinkedHashSet<>();
 
@@ -80,6 +81,7 @@ final class Engine implements AutoCloseable {
     this.questions = new LeaderQuestions(this);
     this.login = new Login(this, credentials);
     this.sessions = new SessionPool(this);
+    this.seenIndex = new SeenIndex(this);
     this.timer = new SharedTimer(loop, this::wakePending);
     loop.schedule(Engine::warmUp, WARM_UP_DELAY_NANOS);
     this.discovery = discovers ? new Discovery(this, configured) : null;
@@ -133,6 +135,10 @@ final class Engine implements AutoCloseable {
 
   SessionPool sessions() {
     return sessions;
+  }
+
+  SeenIndex seenIndex() {
+    return seenIndex;
   }
 
   /** An endpoint, by its number in the leader map. */
@@ -246,6 +252,9 @@ final class Engine implements AutoCloseable {
   /** Learns who leads from the header of a response. */
   void learn(int endpoint, ResponseHeader header) {
     leaders.heard(endpoint);
+    if (header.getNodeId() != 0) {
+      seenIndex.onResponse(header.getAppliedIndex());
+    }
     if (discovery != null) {
       discovery.onConfigurationIndex(header.getConfigurationIndex());
     }
@@ -301,6 +310,7 @@ final class Engine implements AutoCloseable {
   /** Ends all requests, then the connections and the thread. */
   private void stop() {
     sessions.close();
+    seenIndex.close();
     login.close();
     List.copyOf(pending).forEach(PendingRequest::onClosed);
     if (discovery != null) {

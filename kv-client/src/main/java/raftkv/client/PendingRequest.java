@@ -44,6 +44,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   /** Withdraws the newest copy, if it has not reached a connection. */
   private @Nullable Runnable withdrawal;
 
+  /** For a write with a given identity: an index that was applied before its first copy. */
+  private long indexBefore;
+
   private int newestCopy;
   private long wakeNanos;
   private boolean sentOnce;
@@ -73,14 +76,23 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     return !ended;
   }
 
-  /** Sends the request; a write without a given identity waits for a sequence number first. */
+  /** Sends the request. A write may first have to wait for a sequence number, or for an index. */
   void begin() {
-    if (operation.kind() != RequestKind.WRITE_IN_OWN_SESSION) {
+    if (operation.kind() == RequestKind.WRITE_IN_OWN_SESSION) {
+      wakeAt(attempts.deadlineNanos());
+      engine.sessions().admit(this);
+    } else if (operation.kind() == RequestKind.WRITE_WITH_GIVEN_ID) {
+      wakeAt(attempts.deadlineNanos());
+      engine.seenIndex().admit(this);
+    } else {
       perform(attempts.start(now()));
-      return;
     }
-    wakeAt(attempts.deadlineNanos());
-    engine.sessions().admit(this);
+  }
+
+  /** Sends a write with a given identity. No copy of it can get this index or a lower one. */
+  void beginAfter(long appliedIndex) {
+    indexBefore = appliedIndex;
+    perform(attempts.start(now()));
   }
 
   /** Takes a sequence number of that session, which has room, and sends the request. */
@@ -127,7 +139,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (target != null) {
       target.use();
     }
-    if (hasIdentity()) {
+    if (sentOnce && hasIdentity()) {
       perform(attempts.onTimer(now()));
     } else {
       onNeverSent();
@@ -282,13 +294,18 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (window != null && answer instanceof MessageLite response) {
       engine.sessions().onResponse(window, response);
     }
-    boolean retried = attempts.otherCopiesMayHaveBeenApplied();
+    boolean retried = attempts.otherCopiesMayHaveBeenApplied() && !precedesThisCall(answer);
     try {
       end(Outcome.APPLIED);
     } finally {
       // Even if a write that takes over the sequence number throws.
       complete(answer, retried);
     }
+  }
+
+  private boolean precedesThisCall(A answer) {
+    return operation.header().apply(answer).getDeduplicated()
+        && SeenIndex.indexOf(answer) <= indexBefore;
   }
 
   private void complete(A answer, boolean retried) {
@@ -335,7 +352,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     engine.sessions().admit(this);
   }
 
-  /** The deadline passed while the write waited for a sequence number. */
+  /** The deadline passed while the write waited for a sequence number or an index. */
   private void onNeverSent() {
     fail(
         new KvException(

@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
 import raftkv.client.session.SessionWindow;
-import raftkv.proto.kv.v1.StatusResponse;
 
 /**
  * The sessions of this client. Each write without a given identity gets a sequence number here, or
@@ -41,11 +40,12 @@ final class SessionPool {
   private final Set<SessionWindow> withLargeResponses = new LinkedHashSet<>();
   private final Deque<PendingRequest<?, ?, ?>> waiting = new ArrayDeque<>();
   private final List<SessionWindow> windows = new ArrayList<>();
-  private boolean opening;
+  private final IndexQuestion firstStart;
   private boolean closed;
 
   SessionPool(Engine engine) {
     this.engine = engine;
+    this.firstStart = new IndexQuestion(engine, waiting, this::openAll);
   }
 
   /** Starts a write with a sequence number, now or when one is free. */
@@ -118,7 +118,7 @@ final class SessionPool {
   /** Starts waiting writes, as many as there are free numbers. */
   void startWaiting() {
     if (windows.isEmpty()) {
-      openFirst();
+      firstStart.ask();
       return;
     }
     SessionWindow window = withRoom();
@@ -140,33 +140,6 @@ final class SessionPool {
     return null;
   }
 
-  private void openFirst() {
-    while (!waiting.isEmpty() && !waiting.element().isUnderWay()) {
-      waiting.remove();
-    }
-    PendingRequest<?, ?, ?> first = waiting.peek();
-    if (opening || first == null) {
-      return;
-    }
-    opening = true;
-    Reply<StatusResponse> answer = new Reply<>(engine.contract(), first.deadlineNanos());
-    var unused = answer.whenComplete((status, failure) -> onFirstStatus(status, failure));
-    engine.launch(Reads.status(), CallStyle.UNARY, answer);
-  }
-
-  private void onFirstStatus(@Nullable StatusResponse status, @Nullable Throwable failure) {
-    opening = false;
-    if (status != null) {
-      openAll(status.getHeader().getAppliedIndex());
-    } else if (failure instanceof KvException why) {
-      PendingRequest<?, ?, ?> first = waiting.poll();
-      if (first != null) {
-        first.fail(why.of(Outcome.NOT_APPLIED, null));
-      }
-    }
-    startWaiting();
-  }
-
   private void openAll(long sessionStart) {
     int left = engine.config().maxInFlight();
     while (left > 0) {
@@ -174,6 +147,7 @@ final class SessionPool {
       windows.add(open(width, sessionStart));
       left -= width;
     }
+    startWaiting();
   }
 
   private SessionWindow open(int width, long sessionStart) {

@@ -186,6 +186,42 @@ class RetryTest {
     assertThat(by.isRepeated()).isTrue();
   }
 
+  /** The first copy stays without a response, and so might have been the one that was applied. */
+  @Test
+  void repeatedRequestOfANewClientIsMarkedAlthoughItNeedsTwoCopies() {
+    WriteOptions mine = WriteOptions.DEFAULT.withId(new RequestId("me", 7), null);
+    try (KvClient earlier = KvClient.connect(fixture.cluster().config())) {
+      earlier.put("k", KvValue.of("v"), mine);
+    }
+    fixture.cluster().node(1).next(Treatment.applyAndCrash());
+
+    assertThat(fixture.client().put("k", KvValue.of("v"), mine).by().isRepeated()).isTrue();
+  }
+
+  @Test
+  void repeatedRequestOfANewClientDoesNotWaitForASlowFollower() {
+    WriteOptions mine = WriteOptions.DEFAULT.withId(new RequestId("me", 7), null);
+    try (KvClient earlier = KvClient.connect(fixture.cluster().config())) {
+      earlier.put("k", KvValue.of("v"), mine);
+    }
+    fixture.cluster().lead(2, 2);
+    fixture.cluster().node(1).next(Treatment.swallow());
+
+    assertThat(fixture.client().put("k", KvValue.of("v"), mine).by().isRepeated()).isTrue();
+  }
+
+  @Test
+  void firstRequestWithAGivenIdIsNotMarkedBecauseOfItsOwnCopy() {
+    WriteOptions mine = WriteOptions.DEFAULT.withId(new RequestId("me", 7), null);
+    fixture.client().put("other", "v");
+    fixture.cluster().node(1).next(Treatment.applyAndCrash());
+
+    AnsweredBy by = fixture.client().put("k", KvValue.of("v"), mine).by();
+
+    assertThat(by.deduplicated()).isTrue();
+    assertThat(by.isRepeated()).isFalse();
+  }
+
   @Test
   void brokenConnectionWithoutAnotherNodeIsUnknown() {
     KvClient pinned = fixture.clientForOneRound(1);

@@ -134,9 +134,7 @@ final class Shell implements AutoCloseable {
         VARYING
             .matcher(documented)
             .replaceAll(found -> actualNumbers.getOrDefault(found.group(), found.group()));
-    // A slow client sends a write to a second node too, and then cannot report it as a duplicate.
-    String oneNode = "export KV_ENDPOINTS=" + addresses.founders().get(0) + "\n";
-    Job job = launch(command.contains(" --seq ") ? oneNode + command : command);
+    Job job = launch(command);
 
     compare(command, job.awaitSuccess(), shown.replaceAll("(?m)^kv-cli: .*\n", ""));
     for (String message : shown.lines().filter(line -> line.startsWith("kv-cli: ")).toList()) {

@@ -261,15 +261,12 @@ public final class Attempts {
   /**
    * Whether another copy makes sense although one is under way: only if another node leads than the
    * one that has it, or the same one in a new term. Otherwise the copy is as well off as any.
-   *
-   * <p>A client's first copy often goes to a follower, which forwards it. If the caller chose the
-   * id, a second copy would hide whether an earlier call had sent the write, so it waits longer.
    */
   private boolean leadershipMovedSince(Copy copy, long nowNanos) {
     int leader = leaders.leader();
-    boolean waitsLonger = copy.term() == 0 && kind == RequestKind.WRITE_WITH_GIVEN_ID;
-    long silenceNanos = waitsLonger ? longSilenceNanos() : policy.silenceNanos();
-    if (leader == LeaderMap.NONE || !mayRepeat() || nowNanos - copy.sentNanos() < silenceNanos) {
+    if (leader == LeaderMap.NONE
+        || !mayRepeat()
+        || nowNanos - copy.sentNanos() < policy.silenceNanos()) {
       return false;
     }
     return leader != copy.endpoint() || (copy.term() != 0 && leaders.term() > copy.term());
@@ -277,14 +274,11 @@ public final class Attempts {
 
   /** Whether the copy may be stuck at a node, or on a connection, that a new copy would avoid. */
   private boolean endpointMovedSince(Copy copy, long nowNanos) {
+    long silenceNanos = Math.max(LONG_SILENCE_NANOS, policy.silenceNanos());
     return mayRepeat()
         && nowNanos - deadlineNanos < 0
         && leaders.movesOf(copy.endpoint()) != copy.movesBefore()
-        && nowNanos - copy.sentNanos() >= longSilenceNanos() + sizeBytes * UPLOAD_NANOS_PER_BYTE;
-  }
-
-  private long longSilenceNanos() {
-    return Math.max(LONG_SILENCE_NANOS, policy.silenceNanos());
+        && nowNanos - copy.sentNanos() >= silenceNanos + sizeBytes * UPLOAD_NANOS_PER_BYTE;
   }
 
   private boolean mayRepeat() {

@@ -135,16 +135,6 @@ class SilenceTest {
     assertThat(attempts.onTimer(290 * MILLI)).isEqualTo(new Step.Send(2, 1));
   }
 
-  @Test
-  void followerGetsASecondToForwardTheFirstWriteWithAGivenId() {
-    attempts = of(RequestKind.WRITE_WITH_GIVEN_ID);
-    attempts.start(0);
-    leaderIs(1, 1);
-
-    assertThat(attempts.onNews(999 * MILLI)).isEqualTo(WAIT);
-    assertThat(attempts.onNews(1_000 * MILLI)).isEqualTo(new Step.Send(2, 1));
-  }
-
   private Attempts of(RequestKind kind) {
     return new Attempts(kind, RetryPolicy.DEFAULT, leaders, new SplittableRandom(1), DEADLINE);
   }
