@@ -75,6 +75,7 @@ final class Commands {
               .with("transfer", TransferCommand::new)
               .with("limits", LimitsCommand::new)
               .with("upgrade", UpgradeCommand::new)
+              .with("forget-client-ids", ForgetClientIdsCommand::new)
               .with("snapshot", SnapshotCommand::new),
           new Group("Users")
               .with("user", UserCommand::new)

@@ -20,6 +20,8 @@ import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
+import raftkv.proto.kv.v1.ForgetClientIdsRequest;
+import raftkv.proto.kv.v1.ForgetClientIdsResponse;
 import raftkv.proto.kv.v1.GetLimitsRequest;
 import raftkv.proto.kv.v1.GetLimitsResponse;
 import raftkv.proto.kv.v1.HealthRequest;
@@ -51,9 +53,9 @@ import raftkv.proto.kv.v1.TransferLeadershipResponse;
  * cluster.proto} describes.
  *
  * <p>Most calls query one node and are not retried; its {@code endpoint} is an index into {@link
- * #endpoints}. {@link #transferLeadership}, {@link #finishUpgrade} and the calls for limits choose
- * an endpoint themselves. A future fails with a {@link KvException} if the node rejects the call or
- * it times out.
+ * #endpoints}. {@link #transferLeadership}, {@link #finishUpgrade}, {@link #forgetClientIds} and
+ * the calls for limits choose an endpoint themselves. A future fails with a {@link KvException} if
+ * the node rejects the call or it times out.
  *
  * <pre>{@code
  * ClusterCalls cluster = client.cluster();
@@ -301,6 +303,23 @@ public final class ClusterCalls {
             null,
             SetLimitsRequest.newBuilder().setLimits(change).build(),
             SetLimitsResponse::getHeader,
+            response -> response),
+        CallStyle.UNARY);
+  }
+
+  /**
+   * Makes the cluster forget which client ids have lost their sessions, so that new ids work
+   * without a session start again. An old write without one that arrives afterwards is applied a
+   * second time. Never retried, and authorized like {@link #setLimits}. Needs format level 7.
+   */
+  public CompletableFuture<ForgetClientIdsResponse> forgetClientIds() {
+    return engine.submit(
+        new Operation<>(
+            ClusterServiceGrpc.getForgetClientIdsMethod(),
+            RequestKind.ONCE,
+            null,
+            ForgetClientIdsRequest.getDefaultInstance(),
+            ForgetClientIdsResponse::getHeader,
             response -> response),
         CallStyle.UNARY);
   }

@@ -21,10 +21,13 @@ public enum FormatLevel {
   MARGINS,
 
   /** Level 6 lets a follower commit before its leader. It changes no command and no file. */
-  OFFERS;
+  OFFERS,
+
+  /** Level 7 remembers the client ids of evicted sessions. */
+  EVICTED_IDS;
 
   /** The newest level that this release knows. */
-  public static final FormatLevel NEWEST = OFFERS;
+  public static final FormatLevel NEWEST = EVICTED_IDS;
 
   private static final FormatLevel[] BY_NUMBER = values();
 
@@ -124,6 +127,11 @@ public enum FormatLevel {
   /** Whether every member acknowledges what it has committed by itself, in any run (ADR 131). */
   public boolean allowsOffers() {
     return includes(OFFERS);
+  }
+
+  /** Whether the client ids of evicted sessions go into a filter (ADR 133). */
+  public boolean remembersEvictedIds() {
+    return includes(EVICTED_IDS);
   }
 
   /**

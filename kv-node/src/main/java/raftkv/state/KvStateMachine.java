@@ -42,6 +42,7 @@ import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
 import raftkv.state.model.Cancel;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.ForgetClientIds;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvEntry;
@@ -259,6 +260,7 @@ public final class KvStateMachine implements StateMachine {
         formedMembership(),
         limits,
         sessions.evictedThrough(),
+        sessions.captureEvictedIds(),
         operations.store.capture(),
         sessions.capture(),
         operations.captureModel());
@@ -540,6 +542,11 @@ public final class KvStateMachine implements StateMachine {
     return sessions.count();
   }
 
+  /** Whether every new client id needs a {@code session_start} (ADR 133). */
+  public boolean barsNewClientIds() {
+    return sessions.isBarred();
+  }
+
   /** The size of the answers stored in sessions. */
   public long storedAnswerBytes() {
     return sessions.storedAnswerBytes();
@@ -631,6 +638,8 @@ public final class KvStateMachine implements StateMachine {
     Bytes answer = applyOperation((KvCommand.Operation) command, rights, index);
     if (command instanceof RaiseLevel || command instanceof SetLimits) {
       limitSessions();
+    } else if (command instanceof ForgetClientIds) {
+      sessions.forgetEvictedIds();
     }
     return answer;
   }

@@ -8,7 +8,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class FormatLevelTest {
   @ParameterizedTest
-  @CsvSource({"1, BASIC", "2, HISTORY", "3, ON_DISK", "4, LARGE_TXNS", "5, MARGINS", "6, OFFERS"})
+  @CsvSource({
+    "1, BASIC",
+    "2, HISTORY",
+    "3, ON_DISK",
+    "4, LARGE_TXNS",
+    "5, MARGINS",
+    "6, OFFERS",
+    "7, EVICTED_IDS"
+  })
   void releasedLevelsKeepTheirNumbers(int number, FormatLevel level) {
     assertThat(level.number()).isEqualTo(number);
     assertThat(FormatLevel.of(number)).isEqualTo(level);

@@ -26,6 +26,8 @@ import raftkv.state.model.CompareAndSet;
 import raftkv.state.model.Condition;
 import raftkv.state.model.Delete;
 import raftkv.state.model.EndLeases;
+import raftkv.state.model.ExpiryCause;
+import raftkv.state.model.ForgetClientIds;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
@@ -97,6 +99,7 @@ final class CodecTest {
           new SetLimits(OnlineLimits.of(Map.of(Limit.DATA_BYTES, 9L))),
           new SetLimits(OnlineLimits.ofHeap(2, 1 << 30)),
           new TrimHistory(99),
+          new ForgetClientIds(),
           new AuthCommand(new AuthChange.AddUser("é", bytes("hash"))),
           new AuthCommand(
               new AuthChange.GrantPermission(
@@ -127,6 +130,7 @@ final class CodecTest {
           new Compact.Done(5, true),
           new SetLimits.Done(5, false),
           new TrimHistory.Done(5, false),
+          new ForgetClientIds.Done(5, false),
           new AuthCommand.Done(5, false),
           new KvAnswer.UnknownCaller(Rejection.Reason.STALE_CREDENTIALS),
           new RaiseLevel.Done(5, false),
@@ -134,7 +138,7 @@ final class CodecTest {
           new KvAnswer.SeqNumReused(4),
           new KvAnswer.SeqNumTooOld(9, 8),
           new KvAnswer.SeqNumAhead(9, 128),
-          new KvAnswer.SessionExpired(1L << 50),
+          new KvAnswer.SessionExpired(1L << 50, ExpiryCause.ID_USED),
           new KvAnswer.AnswerForgotten(4),
           new KvAnswer.CancelledByClient(4),
           new KvAnswer.WrongSessionKind(SessionKind.WINDOWED),

@@ -215,6 +215,7 @@ final class ConfigEntryTest {
             new Membership(TestLog.CLUSTER, state.membership().members(), roster),
             state.limits(),
             state.evictedThrough(),
+            state.evictedIds(),
             state.entries(),
             state.sessions(),
             state.model())

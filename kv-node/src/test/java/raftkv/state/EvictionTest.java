@@ -7,6 +7,7 @@ import static raftkv.state.TestLog.windowed;
 import org.junit.jupiter.api.Test;
 import raftkv.raft.EntryKind;
 import raftkv.state.model.Cancel;
+import raftkv.state.model.ExpiryCause;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.Put;
@@ -29,7 +30,8 @@ final class EvictionTest {
 
     KvAnswer retry = log.put(simple("victim", 1), "k");
 
-    assertThat(retry).isEqualTo(new KvAnswer.SessionExpired(log.nextIndex() - 1));
+    assertThat(retry)
+        .isEqualTo(new KvAnswer.SessionExpired(log.nextIndex() - 1, ExpiryCause.IDS_UNKNOWN));
     assertThat(log.version("k")).isEqualTo(1);
   }
 

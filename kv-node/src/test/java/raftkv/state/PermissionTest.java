@@ -25,6 +25,7 @@ import raftkv.state.model.Compare;
 import raftkv.state.model.CompareAndSet;
 import raftkv.state.model.Condition;
 import raftkv.state.model.Delete;
+import raftkv.state.model.ForgetClientIds;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
@@ -182,6 +183,7 @@ class PermissionTest extends AuthFixture {
     for (KvCommand command :
         List.of(
             new Compact(null, 2),
+            new ForgetClientIds(),
             new SetLimits(OnlineLimits.of(Map.of(Limit.DATA_BYTES, 0L))),
             new AuthCommand(new AuthChange.GrantRole("bob", "alice")))) {
       assertThat(isDenied(ALICE, command)).isTrue();

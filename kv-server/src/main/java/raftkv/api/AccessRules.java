@@ -86,6 +86,7 @@ enum AccessRules {
           ClusterServiceGrpc.getSnapshotMethod(),
           ClusterServiceGrpc.getFinishUpgradeMethod(),
           ClusterServiceGrpc.getSetLimitsMethod(),
+          ClusterServiceGrpc.getForgetClientIdsMethod(),
           ClusterServiceGrpc.getDiagnoseMethod(),
           ClusterServiceGrpc.getTopMethod(),
           ClusterServiceGrpc.getReportBackupMethod(),

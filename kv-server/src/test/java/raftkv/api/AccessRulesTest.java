@@ -37,6 +37,7 @@ final class AccessRulesTest {
           "kv.v1.ClusterService/Backup",
           "kv.v1.ClusterService/FinishUpgrade",
           "kv.v1.ClusterService/SetLimits",
+          "kv.v1.ClusterService/ForgetClientIds",
           "kv.v1.ClusterService/ReportBackup",
           "kv.v1.ClusterService/Diagnose",
           "kv.v1.ClusterService/FollowLog",

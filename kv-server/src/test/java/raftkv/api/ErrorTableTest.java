@@ -28,6 +28,7 @@ import raftkv.proto.kv.v1.KvServiceGrpc;
 import raftkv.proto.kv.v1.PutRequest;
 import raftkv.raft.LogPosition;
 import raftkv.state.model.AnswerCodec;
+import raftkv.state.model.ExpiryCause;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.SessionKind;
@@ -160,7 +161,7 @@ class ErrorTableTest {
             "SEQ_NUM_AHEAD",
             "NOT_APPLIED"),
         refusal(
-            new KvAnswer.SessionExpired(812),
+            new KvAnswer.SessionExpired(812, ExpiryCause.ID_USED),
             Code.FAILED_PRECONDITION,
             "SESSION_EXPIRED",
             "UNKNOWN"),
@@ -263,7 +264,8 @@ class ErrorTableTest {
    */
   @Test
   void expiredSessionIsUnknownIfAnotherCopyIsUndecided() {
-    ServiceFixture.Seen seen = put(applied(new KvAnswer.SessionExpired(812), true), true);
+    ServiceFixture.Seen seen =
+        put(applied(new KvAnswer.SessionExpired(812, ExpiryCause.ID_USED), true), true);
 
     assertThat(seen.reason()).isEqualTo("OUTCOME_UNKNOWN");
     assertThat(seen.value("outcome")).isEqualTo("UNKNOWN");
@@ -274,7 +276,8 @@ class ErrorTableTest {
   void detailsContainTheNumbersOfTheSession() {
     ServiceFixture.Seen old = put(applied(new KvAnswer.SeqNumTooOld(9, 4), false), true);
     ServiceFixture.Seen ahead = put(applied(new KvAnswer.SeqNumAhead(4, 128), false), true);
-    ServiceFixture.Seen expired = put(applied(new KvAnswer.SessionExpired(812), false), true);
+    ServiceFixture.Seen expired =
+        put(applied(new KvAnswer.SessionExpired(812, ExpiryCause.ID_USED), false), true);
 
     assertThat(old.value("highest")).isEqualTo("9");
     assertThat(old.value("floor")).isEqualTo("4");

@@ -16,6 +16,7 @@ import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvLimits;
 import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Rejection;
+import raftkv.state.sessions.EvictedIds;
 import raftkv.state.sessions.Sessions;
 import raftkv.state.store.HashSum;
 import raftkv.storage.wal.WalConfig;
@@ -37,7 +38,8 @@ final class DiskMarginTest {
         limits.maxSessions() * 400L
             + requests * (72 + rejection.encode().length())
             + limits.maxStoredAnswerBytes()
-            + model.maxLargeAnswerBytes();
+            + model.maxLargeAnswerBytes()
+            + EvictedIds.MAX_HEAP_BYTES;
     long logFiles =
         LogSetup.FILE_BYTES * (LogSetup.FILES_KEPT + 1)
             + AuditFile.MAX_BYTES * (AuditFile.OLD_FILES + 1);
@@ -56,10 +58,10 @@ final class DiskMarginTest {
             + segmentsAndPacking
             + inFlight;
 
-    long margin = DiskBudget.margin(4_096 * MIB, 664 * MIB, sessions.maxSizeBytes(), segment);
+    long margin = DiskBudget.margin(4_096 * MIB, 666 * MIB, sessions.maxSizeBytes(), segment);
 
     assertThat(sessions.maxSizeBytes()).isEqualTo(sessionBytes);
     assertThat(margin).isBetween(sum, sum + 2 * segment);
-    assertThat(margin / MIB).as("the figure in the manual").isEqualTo(728);
+    assertThat(margin / MIB).as("the figure in the manual").isEqualTo(730);
   }
 }

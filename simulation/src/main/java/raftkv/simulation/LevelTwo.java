@@ -32,6 +32,7 @@ import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.trace.TraceEvent;
 import raftkv.state.model.Delete;
+import raftkv.state.model.ForgetClientIds;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
@@ -305,6 +306,18 @@ final class LevelTwo {
         () -> watchers.stream().allMatch(Watcher::isComplete));
     await(SILENT_NANOS, "outbound memory is not released", this::areBudgetsEmpty);
     leavingClient.check();
+  }
+
+  /** No client retries any more, so the operator may run the command (ADR 133). */
+  void forgetClientIds() {
+    if (!level().remembersEvictedIds() || !world.checker().committed().reference().hasEvicted()) {
+      return;
+    }
+    Put first =
+        new Put(RequestIdentity.of("new", 1), Load.key("probe-0"), KvValue.text(WriteProbe.VALUE));
+    if (!load.write(new ForgetClientIds()) || !load.write(first)) {
+      throw LivenessFailure.violated(world, "a new client id fails: " + load.lastFailure());
+    }
   }
 
   private boolean areBudgetsEmpty() {

@@ -325,6 +325,9 @@ public final class SimWorld {
       levelTwo.finish();
     }
     runFor(5 * Timeline.SECOND);
+    if (levelTwo != null) {
+      levelTwo.forgetClientIds();
+    }
   }
 
   private void finish(@Nullable LevelThree levelThree) {

@@ -20,6 +20,7 @@ import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
 import raftkv.client.ClusterCalls;
 import raftkv.proto.kv.v1.MembersResponse;
+import raftkv.proto.kv.v1.StatusResponse;
 
 /** Prints the status of all nodes, and the cluster's health. */
 @Command(
@@ -116,6 +117,17 @@ public final class StatusCommand implements Subcommand {
     }
   }
 
+  /** Not a problem of the cluster's health: most programs never choose a client id. */
+  private static void noteBarredClientIds(RootCommand shared, ClusterView view) {
+    int best = view.bestInformed();
+    StatusResponse status = best < 0 ? null : view.statuses().get(best);
+    if (status != null && status.getClientIdsBarred()) {
+      shared.note(
+          "note: new client ids need a session start, because the old ones are unknown; to end"
+              + " that, see 'kv-cli help forget-client-ids'");
+    }
+  }
+
   /** One round of requests. The health is fetched once, so that output and exit code agree. */
   private static final class Attempt {
     final ClusterView view;
@@ -197,6 +209,7 @@ public final class StatusCommand implements Subcommand {
 
   private static void print(RootCommand shared, Attempt attempt) {
     warnOfSeveralClusters(shared, attempt.view);
+    noteBarredClientIds(shared, attempt.view);
     // With --port only that node is shown, not its view of the others.
     List<StatusRows.Row> rows =
         StatusRows.of(

@@ -40,7 +40,15 @@ public final class RequestWalk {
       case END_LEASES, LEASE_TIMES, LEASE_TICK, RAISE_LEVEL, TRIM_HISTORY -> true;
       case SET_LIMITS -> isHeapReport(((SetLimits) command).change());
       case AUTH -> ((AuthCommand) command).change() instanceof AuthChange.RotateTokenKey;
-      case PUT, DELETE, COMPARE_AND_SET, CANCEL, TRANSACTION, GRANT_LEASE, REVOKE_LEASE, COMPACT ->
+      case PUT,
+          DELETE,
+          COMPARE_AND_SET,
+          CANCEL,
+          TRANSACTION,
+          GRANT_LEASE,
+          REVOKE_LEASE,
+          COMPACT,
+          FORGET_CLIENT_IDS ->
           false;
     };
   }
@@ -69,7 +77,7 @@ public final class RequestWalk {
       case REVOKE_LEASE ->
           rights.allowsLease(leases, ((RevokeLease) command).lease(), Access.WRITE);
       case CANCEL, GRANT_LEASE -> true;
-      case COMPACT, SET_LIMITS, AUTH -> false;
+      case COMPACT, SET_LIMITS, AUTH, FORGET_CLIENT_IDS -> false;
       case END_LEASES, LEASE_TIMES, LEASE_TICK, RAISE_LEVEL, TRIM_HISTORY -> false;
     };
   }

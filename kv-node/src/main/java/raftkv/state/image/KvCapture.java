@@ -12,6 +12,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 import raftkv.raft.Membership;
 import raftkv.state.model.KvLimits;
+import raftkv.state.sessions.EvictedIds;
 import raftkv.state.sessions.Session;
 import raftkv.state.store.CapturedTable;
 import raftkv.state.store.KvView;
@@ -21,6 +22,7 @@ import raftkv.values.ValueHandle;
  * The whole replicated state at one log index. Immutable; for any thread.
  *
  * @param evictedThrough the highest creation index of an evicted session, 0 if there is none
+ * @param evictedIds the filter of their ids; null if there is none
  * @param model what level 2 adds; null at level 1
  */
 public record KvCapture(
@@ -29,6 +31,7 @@ public record KvCapture(
     Membership membership,
     KvLimits limits,
     long evictedThrough,
+    @Nullable EvictedIds evictedIds,
     KvView entries,
     CapturedTable.View<Session> sessions,
     @Nullable ModelCapture model)

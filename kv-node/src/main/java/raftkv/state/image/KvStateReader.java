@@ -24,6 +24,7 @@ import raftkv.state.model.MalformedInput;
 import raftkv.state.model.SettingsHash;
 import raftkv.state.model.ValueKind;
 import raftkv.state.sessions.CompletedRequest;
+import raftkv.state.sessions.EvictedIds;
 import raftkv.state.sessions.Session;
 import raftkv.state.sessions.SessionSlot;
 import raftkv.state.sessions.Sessions;
@@ -56,6 +57,8 @@ public final class KvStateReader implements StateReader {
   private int completedMissing;
 
   private long lastNumber;
+  private @Nullable EvictedIds evictedIds;
+  private int lastPage = -1;
   private long leases;
   private long lastLease;
   private long changes;
@@ -146,11 +149,20 @@ public final class KvStateReader implements StateReader {
     }
     Membership membership = read.membership();
     sum.add(SettingsHash.of(membership, read.limits()));
+    finishEvictions(read);
+    KvImage.Parts parts = builder == null ? null : builder.build(auth, evictedIds);
+    return new KvImage(read.index(), sum.value(), membership, read.limits(), parts);
+  }
+
+  private void finishEvictions(StateHead read) {
     if (read.evictedThrough() > 0) {
       sum.add(Sessions.hashOfEvictedThrough(read.evictedThrough()));
     }
-    KvImage.Parts parts = builder == null ? null : builder.build(auth);
-    return new KvImage(read.index(), sum.value(), membership, read.limits(), parts);
+    if (evictedIds != null) {
+      MalformedInput.unless(
+          evictedIds.pageCount() == read.filterPages(), "pages of the filter are missing");
+      sum.add(evictedIds.hash());
+    }
   }
 
   private void takeItem(Bytes item) {
@@ -167,7 +179,8 @@ public final class KvStateReader implements StateReader {
       case StateFormat.STORED -> takeStored(reader);
       case StateFormat.USER -> accounts.takeUser(reader);
       case StateFormat.ROLE -> accounts.takeRole(reader);
-      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.ROLE);
+      case StateFormat.FILTER_PAGE -> takeFilterPage(reader);
+      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.FILTER_PAGE);
     }
     reader.end();
     if (conversion != null) {
@@ -209,6 +222,7 @@ public final class KvStateReader implements StateReader {
   private void takeHead(ByteReader reader) {
     MalformedInput.unless(head == null, "the state has two heads");
     head = StateHead.read(reader);
+    evictedIds = head.filterPages() == StateFormat.NO_FILTER ? null : new EvictedIds();
     if (head.model() != null) {
       crossChecks.historyStartsAt(model().start());
       accounts.expect(model().auth());
@@ -363,6 +377,18 @@ public final class KvStateReader implements StateReader {
       String what = done.isSealed() ? "sealed" : done.hasStoredAnswer() ? "stored" : "dropped";
       listener.completed(new StateListener.CompletedFacts(done.seqNum, done.index, what));
     }
+  }
+
+  private void takeFilterPage(ByteReader reader) {
+    EvictedIds filter = evictedIds;
+    if (filter == null || filter.pageCount() == head().filterPages()) {
+      throw MalformedInput.because("a page of the filter is not expected");
+    }
+    int number = reader.fourBytes();
+    boolean ascends = number > lastPage && number < EvictedIds.PAGES;
+    MalformedInput.unless(ascends, "pages of the filter are not in the order of their numbers");
+    lastPage = number;
+    filter.setPage(number, reader.raw(EvictedIds.PAGE_BYTES).toByteArray());
   }
 
   private StateHead head() {

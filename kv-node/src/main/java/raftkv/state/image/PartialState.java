@@ -62,7 +62,7 @@ public final class PartialState {
             0,
             0,
             AuthHead.NONE);
-    head = new StateHead(index, 0, 0, 0, KvLimits.DEFAULTS, members, model);
+    head = new StateHead(index, 0, 0, 0, StateFormat.NO_FILTER, KvLimits.DEFAULTS, members, model);
     builder.begin(head, sum);
   }
 
@@ -87,7 +87,11 @@ public final class PartialState {
         kind == StateFormat.STORED ? StoredItems.Reference.read(reader) : null;
     switch (stored == null ? kind : reader.oneByte()) {
       case StateFormat.ENTRY -> takeEntry(reader, stored);
-      case StateFormat.SESSION, StateFormat.COMPLETED, StateFormat.CHANGE -> endEntries();
+      case StateFormat.SESSION,
+          StateFormat.COMPLETED,
+          StateFormat.FILTER_PAGE,
+          StateFormat.CHANGE ->
+          endEntries();
       case StateFormat.LEASE -> takeLease(reader);
       default -> takeSettings(kind, reader);
     }
@@ -103,7 +107,7 @@ public final class PartialState {
       case StateFormat.HEAD -> takeHead(StateHead.read(reader));
       case StateFormat.USER -> accounts.takeUser(reader);
       case StateFormat.ROLE -> accounts.takeRole(reader);
-      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.ROLE);
+      default -> throw MalformedInput.newer("kind of item", kind, StateFormat.FILTER_PAGE);
     }
   }
 
@@ -116,7 +120,16 @@ public final class PartialState {
           new ModelHead(
               model.level(), model.limits(), 0, 0, index, 0, model.tickedMillis(), model.auth());
     }
-    head = new StateHead(index, 0, read.entries(), 0, read.limits(), read.membership(), model);
+    head =
+        new StateHead(
+            index,
+            0,
+            read.entries(),
+            0,
+            StateFormat.NO_FILTER,
+            read.limits(),
+            read.membership(),
+            model);
     hasHead = true;
     builder.begin(head, sum);
   }
@@ -169,7 +182,7 @@ public final class PartialState {
       hasUsers = false;
     }
     auth.addTo(sum);
-    KvImage.Parts parts = builder.build(auth);
+    KvImage.Parts parts = builder.build(auth, null);
     return new KvImage(index, sum.value(), head.membership(), head.limits(), parts);
   }
 

@@ -13,6 +13,7 @@ import raftkv.state.lease.Lease;
 import raftkv.state.lease.LeaseTable;
 import raftkv.state.model.KvEntry;
 import raftkv.state.sessions.CompletedRequest;
+import raftkv.state.sessions.EvictedIds;
 import raftkv.state.sessions.Session;
 import raftkv.state.sessions.SessionSlot;
 import raftkv.state.sessions.Sessions;
@@ -123,7 +124,7 @@ final class StateBuilder {
   }
 
   /** Returns the contents for a state machine. */
-  KvImage.Parts build(AuthState auth) {
+  KvImage.Parts build(AuthState auth, @Nullable EvictedIds evictedIds) {
     StateHead read = Check.present(head, "the head came first");
     slots.sort(Comparator.comparingLong(slot -> slot.session.lastUsedIndex));
     stored.sort(Comparator.comparingLong(done -> done.index));
@@ -135,6 +136,9 @@ final class StateBuilder {
     }
     slots.forEach(sessions::admit);
     stored.forEach(sessions::admitAnswer);
+    if (evictedIds != null) {
+      sessions.admitEvictedIds(evictedIds);
+    }
     KvStore store = tree();
     return new KvImage.Parts(store, sessions, sum, model == null ? null : model(model, auth));
   }

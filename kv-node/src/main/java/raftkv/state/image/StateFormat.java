@@ -10,6 +10,7 @@ package raftkv.state.image;
  *   head (1), first:
  *     1 level                  8 index of the last applied entry
  *     8 evictedThrough         8 number of entries      8 number of sessions
+ *     4 number of pages of the filter of evicted ids, or -1 without a filter, from level 7 on
  *     4 + n limits (KvLimits)  16 cluster id            1 number of voters
  *     for each, ascending:     1 node id, 16 incarnation, 1 if named by ADMIT else 0
  *     from level 2 on:
@@ -37,6 +38,8 @@ package raftkv.state.image;
  *   completed request (4), after its session, by ascending number:
  *     8 number   8 index   16 fingerprint   1 what (0 dropped, 1 stored, 2 sealed)
  *     4 + n answer, if stored
+ *   page of the filter (10), by ascending number:
+ *     4 number   256 bytes
  *   change (6), in log order:
  *     8 index   16 hash of the entry after it, or 0   1 if there was an entry before it else 0
  *     that entry as above and always with its lease, or 4 + n key
@@ -58,6 +61,10 @@ public final class StateFormat {
   static final int STORED = 7;
   static final int USER = 8;
   static final int ROLE = 9;
+  static final int FILTER_PAGE = 10;
+
+  /** In place of the number of pages: the state has no filter of evicted ids. */
+  static final int NO_FILTER = -1;
 
   /**
    * The maximum size of an item. The largest items are an entry with the longest key and value, and

@@ -17,6 +17,7 @@ import raftkv.state.model.MalformedInput;
 /**
  * The first item of a captured state ({@link StateFormat}).
  *
+ * @param filterPages of the filter of evicted ids, or {@link StateFormat#NO_FILTER}
  * @param model what level 2 adds; null at level 1
  */
 public record StateHead(
@@ -24,6 +25,7 @@ public record StateHead(
     long evictedThrough,
     long entries,
     long sessions,
+    int filterPages,
     KvLimits limits,
     Membership membership,
     @Nullable ModelHead model) {
@@ -44,6 +46,7 @@ public record StateHead(
         head.evictedThrough,
         head.entries,
         head.sessions,
+        head.filterPages,
         head.limits,
         membership,
         head.model);
@@ -56,6 +59,8 @@ public record StateHead(
     long evictedThrough = reader.eightBytes();
     long entries = reader.eightBytes();
     long sessions = reader.eightBytes();
+    int filterPages =
+        FormatLevel.of(level).remembersEvictedIds() ? reader.fourBytes() : StateFormat.NO_FILTER;
     KvLimits limits = KvLimits.decode(reader.sized());
     ClusterId cluster = new ClusterId(reader.eightBytes(), reader.eightBytes());
     List<Membership.Named> voters = members(reader);
@@ -63,10 +68,14 @@ public record StateHead(
     boolean evictedBefore = evictedThrough >= 0 && evictedThrough < index;
     MalformedInput.unless(evictedBefore, "sessions were evicted that were not opened yet");
     MalformedInput.unless(entries >= 0 && sessions >= 0, "counts are negative");
+    MalformedInput.unless(
+        filterPages == StateFormat.NO_FILTER || (filterPages >= 0 && evictedThrough > 0),
+        "the filter of evicted ids does not fit the evictions");
     ModelHead model =
         FormatLevel.of(level).hasHistory() ? ModelHead.read(reader, level, index) : null;
     Membership membership = new Membership(cluster, voters, null);
-    return new StateHead(index, evictedThrough, entries, sessions, limits, membership, model);
+    return new StateHead(
+        index, evictedThrough, entries, sessions, filterPages, limits, membership, model);
   }
 
   private static Roster roster(ByteReader reader, List<Membership.Named> voters, long index) {

@@ -19,6 +19,7 @@ import raftkv.state.auth.User;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
 import raftkv.state.sessions.CompletedRequest;
+import raftkv.state.sessions.EvictedIds;
 import raftkv.state.sessions.Session;
 import raftkv.state.store.History;
 import raftkv.values.ValueHandle;
@@ -51,6 +52,7 @@ final class StateWriter implements Iterator<Bytes> {
   private int nextCompleted = -1;
 
   private int nextLease;
+  private int nextPage;
 
   /** The number of the next change. */
   private long nextChange;
@@ -61,6 +63,7 @@ final class StateWriter implements Iterator<Bytes> {
     LEASES,
     ENTRIES,
     SESSIONS,
+    FILTER,
     CHANGES,
     DONE
   }
@@ -104,6 +107,9 @@ final class StateWriter implements Iterator<Bytes> {
       step = Step.SESSIONS;
     }
     if (step == Step.SESSIONS && writeSessions()) {
+      step = Step.FILTER;
+    }
+    if (step == Step.FILTER && writeFilter()) {
       step = Step.CHANGES;
     }
     if (step == Step.CHANGES && writeChanges()) {
@@ -155,11 +161,13 @@ final class StateWriter implements Iterator<Bytes> {
   private void head() {
     Bytes limits = state.limits().encode();
     Membership membership = state.membership();
+    boolean namesFilter = model != null && FormatLevel.of(model.level()).remembersEvictedIds();
     Bytes roster = membership.roster() == null ? null : membership.roster().encode();
     begin(
         StateFormat.HEAD,
         1
             + 6 * Long.BYTES
+            + (namesFilter ? Integer.BYTES : 0)
             + sized(limits)
             + 1
             + 18 * membership.members().size()
@@ -168,6 +176,10 @@ final class StateWriter implements Iterator<Bytes> {
     piece.put((byte) (model == null ? 1 : model.level()));
     piece.putLong(state.index()).putLong(state.evictedThrough());
     piece.putLong(state.entries().count()).putLong(sessions.size());
+    if (namesFilter) {
+      EvictedIds filter = state.evictedIds();
+      piece.putInt(filter == null ? StateFormat.NO_FILTER : filter.pageCount());
+    }
     put(limits);
     piece.putLong(membership.clusterId().high()).putLong(membership.clusterId().low());
     piece.put((byte) membership.members().size());
@@ -349,6 +361,21 @@ final class StateWriter implements Iterator<Bytes> {
     piece.put((byte) done.what());
     if (answer != null) {
       piece.putInt(answer.length).put(answer);
+    }
+    return true;
+  }
+
+  private boolean writeFilter() {
+    EvictedIds filter = state.evictedIds();
+    for (; filter != null && nextPage < EvictedIds.PAGES; nextPage++) {
+      byte[] page = filter.page(nextPage);
+      if (page == null) {
+        continue;
+      }
+      if (!begin(StateFormat.FILTER_PAGE, Integer.BYTES + page.length)) {
+        return false;
+      }
+      piece.putInt(nextPage).put(page);
     }
     return true;
   }

@@ -19,6 +19,7 @@ import raftkv.raft.Check;
  *  limit exceeded:      1 limit, 8 size, 8 max
  *  rejected:            1 reason, 8 index, 8 number
  *  unknown caller:      1 reason
+ *  expired with cause:  8 index, 1 cause
  *  other refusals:      8 or 8 + 8, the numbers of the record in its order
  *  an entry:            4 length and key, 1 kind of value, 4 length and value,
  *                       8 create index, 8 mod index, 8 version, 8 lease if it has one
@@ -41,6 +42,9 @@ public final class AnswerCodec {
   static final int LIMIT_EXCEEDED = 23;
   static final int REJECTED = 24;
   static final int UNKNOWN_CALLER = 25;
+
+  /** Only from level 7 on, because the node that has forwarded the write decodes the answer. */
+  static final int EXPIRED_WITH_CAUSE = 26;
 
   private static final int FORMAT = 1;
   private static final int HEAD_BYTES = 3;
@@ -108,7 +112,10 @@ public final class AnswerCodec {
       case SEQ_NUM_REUSED -> new KvAnswer.SeqNumReused(reader.eightBytes());
       case SEQ_NUM_TOO_OLD -> new KvAnswer.SeqNumTooOld(reader.eightBytes(), reader.eightBytes());
       case SEQ_NUM_AHEAD -> new KvAnswer.SeqNumAhead(reader.eightBytes(), reader.eightBytes());
-      case SESSION_EXPIRED -> new KvAnswer.SessionExpired(reader.eightBytes());
+      case SESSION_EXPIRED ->
+          new KvAnswer.SessionExpired(reader.eightBytes(), ExpiryCause.IDS_UNKNOWN);
+      case EXPIRED_WITH_CAUSE ->
+          new KvAnswer.SessionExpired(reader.eightBytes(), ExpiryCause.ofCode(reader.oneByte()));
       case ANSWER_FORGOTTEN -> new KvAnswer.AnswerForgotten(reader.eightBytes());
       case CANCELLED_BY_CLIENT -> new KvAnswer.CancelledByClient(reader.eightBytes());
       case WRONG_SESSION_KIND ->
@@ -118,7 +125,7 @@ public final class AnswerCodec {
               SizeLimit.ofCode(reader.oneByte()), reader.eightBytes(), reader.eightBytes());
       case REJECTED -> KvAnswer.Rejected.read(new AnswerReader(reader, flags));
       case UNKNOWN_CALLER -> new KvAnswer.UnknownCaller(Rejection.Reason.ofCode(reader.oneByte()));
-      default -> throw MalformedInput.newer("kind of answer", code, UNKNOWN_CALLER);
+      default -> throw MalformedInput.newer("kind of answer", code, CommandKind.newestCode());
     };
   }
 

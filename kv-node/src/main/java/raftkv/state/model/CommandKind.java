@@ -25,9 +25,22 @@ public enum CommandKind {
   LEASE_TICK(12, FormatLevel.ON_DISK, "lease tick", LeaseTick::read, LeaseTick.Done::read),
   SET_LIMITS(13, FormatLevel.ON_DISK, "set limits", SetLimits::read, SetLimits.Done::read),
   TRIM_HISTORY(14, FormatLevel.ON_DISK, "trim history", TrimHistory::read, TrimHistory.Done::read),
-  AUTH(15, FormatLevel.ON_DISK, "auth", AuthCommand::read, AuthCommand.Done::read);
+  AUTH(15, FormatLevel.ON_DISK, "auth", AuthCommand::read, AuthCommand.Done::read),
+  // Answers use the codes from 16 to 26 for refusals.
+  FORGET_CLIENT_IDS(
+      27,
+      FormatLevel.EVICTED_IDS,
+      "forget client ids",
+      ForgetClientIds::read,
+      ForgetClientIds.Done::read);
 
-  private static final CommandKind[] BY_CODE = values();
+  private static final @Nullable CommandKind[] BY_CODE = new CommandKind[newestCode() + 1];
+
+  static {
+    for (CommandKind kind : values()) {
+      BY_CODE[kind.code] = kind;
+    }
+  }
 
   private final int code;
   private final int level;
@@ -55,7 +68,7 @@ public enum CommandKind {
 
   /** Returns the kind with the code, or null if this version does not know it. */
   static @Nullable CommandKind ofCode(int code) {
-    return code >= 1 && code <= BY_CODE.length ? BY_CODE[code - 1] : null;
+    return code >= 0 && code < BY_CODE.length ? BY_CODE[code] : null;
   }
 
   public int code() {
@@ -69,7 +82,7 @@ public enum CommandKind {
 
   /** The highest known code. */
   static int newestCode() {
-    return BY_CODE.length;
+    return FORGET_CLIENT_IDS.code;
   }
 
   KvCommand readCommand(@Nullable RequestIdentity identity, int flags, ByteReader reader) {

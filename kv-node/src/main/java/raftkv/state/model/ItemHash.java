@@ -25,6 +25,9 @@ public final class ItemHash {
   public static final long AUTH_SETTINGS = 12;
   public static final long USER = 13;
   public static final long ROLE = 14;
+  public static final long FILTER = 15;
+  public static final long FILTER_PAGE = 16;
+  public static final long FILTER_BITS = 17;
 
   /** The version of the hash, which SETTINGS contains. */
   static final int VERSION = 1;

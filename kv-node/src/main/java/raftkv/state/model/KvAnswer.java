@@ -129,21 +129,22 @@ public interface KvAnswer {
    *
    * @param currentIndex a valid session_start for a session with a new client_id
    */
-  record SessionExpired(long currentIndex) implements Refused {
+  record SessionExpired(long currentIndex, ExpiryCause cause) implements Refused {
     @Override
     public Refusal refusal() {
-      return new Refusal(
-              Reason.SESSION_EXPIRED,
-              Fate.UNKNOWN,
-              "the session of this client_id is unknown or has expired: use a new client_id, with"
-                  + " session_start "
-                  + currentIndex)
-          .with("current_index", currentIndex);
+      return new Refusal(Reason.SESSION_EXPIRED, Fate.UNKNOWN, cause.message(currentIndex))
+          .with("current_index", currentIndex)
+          .with("expiry", cause.name());
     }
 
     @Override
     public Bytes encode() {
-      return AnswerCodec.refusal(AnswerCodec.SESSION_EXPIRED, currentIndex);
+      return cause == ExpiryCause.IDS_UNKNOWN
+          ? AnswerCodec.refusal(AnswerCodec.SESSION_EXPIRED, currentIndex)
+          : AnswerCodec.begin(AnswerCodec.EXPIRED_WITH_CAUSE, 0, Long.BYTES + 1)
+              .eightBytes(currentIndex)
+              .oneByte(cause.code())
+              .bytes();
     }
   }
 

@@ -58,8 +58,12 @@ public record RequestIdentity(Bytes clientId, long seqNum, long ackSeq, long ses
    * windowed, with an id of 32 lower-case hex digits.
    */
   public boolean isGeneratedByJavaClient() {
-    return isWindowed()
-        && clientId.length() == GENERATED_ID_BYTES
+    return isWindowed() && hasGeneratedForm(clientId);
+  }
+
+  /** Whether the id has 32 lower-case hex digits. Apply depends on this (ADR 133). */
+  public static boolean hasGeneratedForm(Bytes clientId) {
+    return clientId.length() == GENERATED_ID_BYTES
         && new String(clientId.toByteArray(), StandardCharsets.ISO_8859_1)
             .chars()
             .allMatch(digit -> "0123456789abcdef".indexOf(digit) >= 0);

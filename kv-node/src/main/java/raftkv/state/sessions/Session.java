@@ -30,7 +30,8 @@ public final class Session {
 
   /**
    * {@code evictedThrough} when the session was opened. A request with an older or no {@code
-   * session_start} may belong to an evicted session of the same client id.
+   * session_start} may belong to an evicted session of the same client id. 0 if there was certainly
+   * no such session.
    */
   public final long openedAbove;
 

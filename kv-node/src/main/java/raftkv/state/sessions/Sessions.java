@@ -12,6 +12,7 @@ import raftkv.ports.MemoryPlan;
 import raftkv.raft.Bytes;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.Cancel;
+import raftkv.state.model.ExpiryCause;
 import raftkv.state.model.ItemHash;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvLimits;
@@ -74,6 +75,15 @@ public final class Sessions {
   /** The highest creation index of an evicted session, 0 if there is none. */
   private long evictedThrough;
 
+  /** Whether the state has level 7, so that its first eviction begins the filter. */
+  private boolean remembersEvictedIds;
+
+  /**
+   * The ids of all evicted sessions, except those of kv-client's own form. Null before the first
+   * eviction, and while the state {@linkplain #isBarred is barred} (ADR 133).
+   */
+  private @Nullable EvictedIds evictedIds;
+
   /** Creates an empty table of sessions that updates the hash. */
   public Sessions(HashSum hash) {
     this(hash, new CapturedTable<>(), 0);
@@ -101,6 +111,11 @@ public final class Sessions {
     budgetOf(done).add(done);
   }
 
+  /** Adds the filter from a snapshot. It is in the hash. */
+  public void admitEvictedIds(EvictedIds filter) {
+    evictedIds = filter;
+  }
+
   /** Sets the limits from SETTINGS. Sessions and answers above them are removed at the next use. */
   public void limit(KvLimits agreed) {
     limits = agreed;
@@ -109,6 +124,7 @@ public final class Sessions {
   /** Sets the limits from level 2 on. From level 5 on, answers above them are dropped at once. */
   public void limit(ModelLimits agreed, int level) {
     modelLimits = agreed;
+    remembersEvictedIds = FormatLevel.of(level).remembersEvictedIds();
     if (FormatLevel.of(level).budgetsSessions()) {
       answerHeapBudget = MemoryPlan.storedAnswers(agreed.online().smallestHeap());
       sessionHeapBudget = MemoryPlan.sessions(agreed.online().smallestHeap());
@@ -135,9 +151,41 @@ public final class Sessions {
     return evictedThrough;
   }
 
-  /** The approximate heap that sessions, completed requests and stored answers take. */
+  /** Whether sessions have ended whose ids are unknown, so that any id may have had one. */
+  public boolean isBarred() {
+    return evictedThrough > 0 && evictedIds == null;
+  }
+
+  /** Returns a copy of the filter that any thread may read, or null if there is none. */
+  public @Nullable EvictedIds captureEvictedIds() {
+    return evictedIds == null ? null : evictedIds.copy();
+  }
+
+  /** Lifts the bar, and empties the filter. */
+  public void forgetEvictedIds() {
+    if (evictedThrough > 0) {
+      beginFilter();
+    }
+  }
+
+  private void beginFilter() {
+    if (evictedIds != null) {
+      hash.subtract(evictedIds.hash());
+    }
+    evictedIds = new EvictedIds();
+    hash.add(evictedIds.hash());
+  }
+
+  /** The approximate heap that sessions, completed requests, answers and the filter take. */
   public long heapBytes() {
-    return recordBytes(count(), completed) + rejections.heapBytes() + answerHeapBytes();
+    return recordBytes(count(), completed)
+        + rejections.heapBytes()
+        + answerHeapBytes()
+        + filterBytes();
+  }
+
+  private long filterBytes() {
+    return evictedIds == null ? 0 : evictedIds.heapBytes();
   }
 
   private static long recordBytes(long sessions, long requests) {
@@ -157,7 +205,10 @@ public final class Sessions {
 
   /** An upper bound for the size of the sessions in a snapshot. */
   public long sizeBytes() {
-    return recordBytes(count(), completed) + rejections.bytes() + storedAnswerBytes();
+    return recordBytes(count(), completed)
+        + rejections.bytes()
+        + storedAnswerBytes()
+        + filterBytes();
   }
 
   /** The most that the limits let {@link #sizeBytes} become. */
@@ -166,7 +217,8 @@ public final class Sessions {
     return recordBytes(limits.maxSessions(), requests)
         + requests * REJECTION_BYTES
         + limits.maxStoredAnswerBytes()
-        + (modelLimits == null ? 0 : modelLimits.maxLargeAnswerBytes());
+        + (modelLimits == null ? 0 : modelLimits.maxLargeAnswerBytes())
+        + (remembersEvictedIds ? EvictedIds.MAX_HEAP_BYTES : 0);
   }
 
   /** The size of the stored answers that may be dropped. */
@@ -190,7 +242,7 @@ public final class Sessions {
       Supplier<KvAnswer> operation) {
     SessionSlot slot = use(request, user, index);
     if (slot == null) {
-      return AnswerCodec.encode(new KvAnswer.SessionExpired(index));
+      return AnswerCodec.encode(new KvAnswer.SessionExpired(index, causeOfExpiry(request)));
     }
     Bytes answer = answerIn(slot, request, user, print, index, operation);
     hash.add(slot.session.hash());
@@ -219,7 +271,7 @@ public final class Sessions {
     Session session = slot == null ? null : slot.session;
     boolean forgotten =
         session == null
-            ? mayBeEvicted(query.sessionStart(), nextIndex)
+            ? mayBeEvicted(query.clientId(), query.sessionStart(), nextIndex)
             : session.mayPrecede(query.sessionStart());
     if (forgotten || (session != null && session.isClosedTo(user))) {
       return RequestOutcome.of(RequestOutcome.Kind.EXPIRED);
@@ -290,6 +342,9 @@ public final class Sessions {
     }
     if (evictedThrough > 0) {
       sum.add(evictedThroughHash());
+    }
+    if (evictedIds != null) {
+      sum.add(evictedIds.hash());
     }
   }
 
@@ -442,7 +497,9 @@ public final class Sessions {
   private @Nullable SessionSlot use(RequestIdentity request, long index) {
     SessionSlot slot = byClient.get(request.clientId());
     if (slot == null) {
-      return mayBeEvicted(request.sessionStart(), index) ? null : open(request, index);
+      return mayBeEvicted(request.clientId(), request.sessionStart(), index)
+          ? null
+          : open(request, index);
     }
     if (slot.session.mayPrecede(request.sessionStart())) {
       return null;
@@ -470,15 +527,41 @@ public final class Sessions {
    * Whether the client's session may have been evicted. Such a session must not be taken for a new
    * one (safety rule 4.4).
    */
-  private boolean mayBeEvicted(long sessionStart, long index) {
+  private boolean mayBeEvicted(Bytes clientId, long sessionStart, long index) {
+    if (sessionStart == 0) {
+      return !isUnused(clientId);
+    }
     boolean younger = sessionStart > evictedThrough && sessionStart < index;
     return evictedThrough > 0 && !younger;
   }
 
+  /** Whether an id without a session has certainly never had one. */
+  private boolean isUnused(Bytes clientId) {
+    return evictedThrough == 0
+        || (evictedIds != null
+            && !RequestIdentity.hasGeneratedForm(clientId)
+            && !evictedIds.mayContain(clientId));
+  }
+
+  /** Ignores the id's present session, which may be another user's (safety rule 14.5). */
+  private ExpiryCause causeOfExpiry(RequestIdentity request) {
+    if (!remembersEvictedIds) {
+      return ExpiryCause.IDS_UNKNOWN;
+    }
+    if (request.sessionStart() != 0) {
+      return ExpiryCause.SESSION_START;
+    }
+    if (RequestIdentity.hasGeneratedForm(request.clientId())) {
+      return ExpiryCause.ID_FORM;
+    }
+    return isBarred() ? ExpiryCause.IDS_UNKNOWN : ExpiryCause.ID_USED;
+  }
+
   private SessionSlot open(RequestIdentity request, long index) {
     Bytes clientId = Bytes.wrap(request.clientId().toByteArray());
+    long openedAbove = isUnused(clientId) ? 0 : evictedThrough;
     Session session =
-        Session.open(new Session.Opening(clientId, index, evictedThrough), table.epoch());
+        Session.open(new Session.Opening(clientId, index, openedAbove), table.epoch());
     SessionSlot slot = new SessionSlot(session, table.add(session));
     byClient.put(clientId, slot);
     singleWrite.add(slot);
@@ -508,8 +591,17 @@ public final class Sessions {
       forget(victim.completed.at(i));
     }
     completed -= victim.completed.size();
+    recordEviction(victim);
+  }
+
+  private void recordEviction(Session victim) {
     if (evictedThrough > 0) {
       hash.subtract(evictedThroughHash());
+    } else if (remembersEvictedIds) {
+      beginFilter();
+    }
+    if (evictedIds != null && !RequestIdentity.hasGeneratedForm(victim.clientId)) {
+      evictedIds.add(victim.clientId, hash);
     }
     evictedThrough = Math.max(evictedThrough, victim.createIndex);
     hash.add(evictedThroughHash());

@@ -29,6 +29,10 @@ public final class HashSum {
     add(other.high, other.low);
   }
 
+  public void subtract(HashSum other) {
+    subtract(other.high, other.low);
+  }
+
   public StateHash value() {
     return new StateHash(high, low);
   }

@@ -211,6 +211,9 @@ final class RestoreTool {
     source.report().forEach(call::note);
     reportSharedOptions(source, request, found);
     reportUsers(machine.auth(), members);
+    call.note(
+        "new client ids need a session_start until you run 'kv-cli forget-client-ids'; do that once"
+            + " no program will retry a write from before");
     return result;
   }
 

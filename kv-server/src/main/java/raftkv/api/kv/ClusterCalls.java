@@ -5,6 +5,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import raftkv.api.ApiServer;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
@@ -35,6 +36,8 @@ import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
 import raftkv.proto.kv.v1.FollowLogRequest;
 import raftkv.proto.kv.v1.FollowLogResponse;
+import raftkv.proto.kv.v1.ForgetClientIdsRequest;
+import raftkv.proto.kv.v1.ForgetClientIdsResponse;
 import raftkv.proto.kv.v1.GetLimitsRequest;
 import raftkv.proto.kv.v1.GetLimitsResponse;
 import raftkv.proto.kv.v1.HealthRequest;
@@ -51,6 +54,7 @@ import raftkv.proto.kv.v1.ReplaceMemberRequest;
 import raftkv.proto.kv.v1.ReplaceMemberResponse;
 import raftkv.proto.kv.v1.ReportBackupRequest;
 import raftkv.proto.kv.v1.ReportBackupResponse;
+import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.proto.kv.v1.SetLimitsResponse;
 import raftkv.proto.kv.v1.SnapshotRequest;
@@ -68,7 +72,8 @@ import raftkv.proto.kv.v1.TransferLeadershipResponse;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 import raftkv.state.KvStateMachine;
-import raftkv.state.model.SetLimits;
+import raftkv.state.model.ForgetClientIds;
+import raftkv.state.model.KvCommand;
 
 /** The service for operators. */
 final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
@@ -239,10 +244,28 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   @Override
   public void setLimits(SetLimitsRequest request, StreamObserver<SetLimitsResponse> observer) {
     Call<SetLimitsResponse> call = data.call(request, observer);
-    call.run(() -> setLimits(LimitMessages.command(request.getLimits()), call));
+    call.run(
+        () ->
+            write(
+                LimitMessages.command(request.getLimits()),
+                call,
+                header -> SetLimitsResponse.newBuilder().setHeader(header).build()));
   }
 
-  private void setLimits(SetLimits command, Call<SetLimitsResponse> call) {
+  @Override
+  public void forgetClientIds(
+      ForgetClientIdsRequest request, StreamObserver<ForgetClientIdsResponse> observer) {
+    Call<ForgetClientIdsResponse> call = data.call(request, observer);
+    call.run(
+        () ->
+            write(
+                new ForgetClientIds(),
+                call,
+                header -> ForgetClientIdsResponse.newBuilder().setHeader(header).build()));
+  }
+
+  private <A> void write(
+      KvCommand.Operation command, Call<A> call, Function<ResponseHeader, A> response) {
     long deadline = Call.answerBy(requests.nowNanos());
     Runnable write =
         () ->
@@ -251,8 +274,8 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
                 WriteRequest.Routing.ANY,
                 deadline,
                 call,
-                (done, header) -> SetLimitsResponse.newBuilder().setHeader(header).build());
-    // An older leader would call a newer limit malformed, and not name the remedy.
+                (done, header) -> response.apply(header));
+    // An older leader would call a newer command malformed, and not name the remedy.
     data.whenAtLevel(FormatLevel.of(command.neededLevel()), deadline, call, write);
   }
 

@@ -61,6 +61,7 @@ record StatusMessages(ApiServer.Node node) {
         .setMemberRole(MemberMessages.roleOf(status))
         .setKeyCount(machine.keyCount())
         .setSessionCount(machine.sessionCount())
+        .setClientIdsBarred(machine.barsNewClientIds())
         .setLevel(machine.level())
         .setNewestLevel(machine.newestLevel())
         .setAuthEnabled(machine.auth().isEnabled())

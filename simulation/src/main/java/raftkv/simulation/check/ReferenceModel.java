@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
@@ -43,6 +44,7 @@ public final class ReferenceModel {
   private final ReferenceState state;
   private final LeaseChecker leaseChecker;
   private final AccessChecker access;
+  private final ReferenceClientIds clientIds;
 
   /** By log index: the oldest index that can be read, and the number of leases. */
   private final LongList oldest = new LongList();
@@ -57,6 +59,7 @@ public final class ReferenceModel {
     this.leaseChecker = leaseChecker;
     this.state = new ReferenceState(leaseChecker::ended);
     this.access = new AccessChecker(violations, eventCounts, state);
+    this.clientIds = new ReferenceClientIds(violations);
   }
 
   public AccessChecker access() {
@@ -91,6 +94,7 @@ public final class ReferenceModel {
   }
 
   void applied(LogEntry entry, @Nullable KvAnswer answer) {
+    clientIds.applied(entry, answer, FormatLevel.of(state.level()));
     if (entry.kind() == EntryKind.COMMAND
         && answer != null
         && !access.applied(entry, answer)
@@ -316,6 +320,11 @@ public final class ReferenceModel {
   /** The number of leases after the newest applied entry. */
   public int leaseCount() {
     return state.leaseCount();
+  }
+
+  /** Whether a session was evicted up to the newest applied entry. */
+  public boolean hasEvicted() {
+    return clientIds.hasEvicted();
   }
 
   /** The level after the newest applied entry. */

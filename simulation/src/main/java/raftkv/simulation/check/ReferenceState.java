@@ -21,6 +21,7 @@ import raftkv.state.model.CompareAndSet;
 import raftkv.state.model.Condition;
 import raftkv.state.model.Delete;
 import raftkv.state.model.EndLeases;
+import raftkv.state.model.ForgetClientIds;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
@@ -151,6 +152,8 @@ final class ReferenceState {
       return new SetLimits.Done(index, false);
     } else if (command instanceof TrimHistory trim) {
       return trim(trim.oldest());
+    } else if (command instanceof ForgetClientIds) {
+      return new ForgetClientIds.Done(index, false);
     }
     throw new IllegalStateException("no model of " + command);
   }

@@ -46,7 +46,8 @@ final class ClientSessions {
       window = new SessionWindow(id, sessionStart, WIDTH);
     } else {
       simpleId = id;
-      simpleStart = sessionStart;
+      // Every other session relies on the filter of evicted ids alone (ADR 133).
+      simpleStart = opened % 2 == 1 ? 0 : sessionStart;
       simpleSeq = 0;
     }
   }

@@ -112,7 +112,8 @@ final class ClientWrites {
     private void remember() {
       RequestIdentity stamp = identity.requestIdentity();
       if (stamp != null) {
-        client.remember(planned.encode(stamp));
+        // A late copy may lack the session's start (ADR 133).
+        client.remember(planned.encode(request % 2 == 0 ? stamp : stamp.withSessionStart(0)));
         if (request % CANCELLED_LATER == 0) {
           client.remember(CommandCodec.encode(new Cancel(stamp)));
         }

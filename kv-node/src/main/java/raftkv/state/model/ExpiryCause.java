@@ -1,0 +1,61 @@
+package raftkv.state.model;
+
+/** Why a request was not let into a session (ADR 133). Its name is a detail of the error. */
+public enum ExpiryCause {
+  /** The state does not know which ids have had a session. The only cause below level 7. */
+  IDS_UNKNOWN(0),
+
+  /** The id is in the filter, or its session does not accept the request. */
+  ID_USED(1),
+
+  /** The id has the form that the filter leaves out. */
+  ID_FORM(2),
+
+  /** The request's {@code session_start} does not rule out an earlier session. */
+  SESSION_START(3);
+
+  private static final String FORGET = "root has run 'kv-cli forget-client-ids'";
+
+  private final int code;
+
+  ExpiryCause(int code) {
+    this.code = code;
+  }
+
+  int code() {
+    return code;
+  }
+
+  static ExpiryCause ofCode(int code) {
+    for (ExpiryCause cause : values()) {
+      if (cause.code == code) {
+        return cause;
+      }
+    }
+    throw MalformedInput.newer("cause of an expiry", code, SESSION_START.code);
+  }
+
+  /** Each remedy needs a new id: the old one with a new start could repeat a write. */
+  String message(long currentIndex) {
+    String withStart = ": use a new client_id, with session_start " + currentIndex;
+    return switch (this) {
+      case IDS_UNKNOWN ->
+          "the cluster does not know which ids were used before a restore or an eviction"
+              + withStart
+              + " or after "
+              + FORGET;
+      case ID_USED ->
+          "this client_id may have had an earlier session: use a new client_id. If that fails too,"
+              + " use one with session_start "
+              + currentIndex
+              + " or after "
+              + FORGET;
+      case ID_FORM ->
+          "a client_id of 32 hex digits needs session_start once sessions were evicted"
+              + withStart
+              + " or of another form";
+      case SESSION_START ->
+          "this session_start does not rule out an earlier session of the client_id" + withStart;
+    };
+  }
+}
