@@ -5,15 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.admin.Tools;
+import raftkv.client.KvClient;
+import raftkv.client.KvValue;
+import raftkv.client.WriteOptions;
+import raftkv.client.session.RequestId;
+import raftkv.errors.ExitCode;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
 
@@ -32,15 +42,79 @@ class ReadmeCallsTest {
 
   @Test
   void callsOfTheReadmeAreAnswered() throws Exception {
-    Map<String, List<String>> answers = answersTo(Path.of("..", "README.md"));
+    try (KvCluster cluster = Internals.clusterIn(directory, 3).start()) {
+      checkReadme(cluster);
+    }
+  }
+
+  @Test
+  void callsOfTheApiPageAreAnswered() throws Exception {
+    try (KvCluster cluster = Internals.clusterIn(directory, 3).start()) {
+      checkApiPage(cluster);
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void callsAreAnsweredByAnOldCluster() throws Exception {
+    try (KvCluster cluster = Internals.clusterIn(directory, 3).start()) {
+      KvClient client = cluster.client();
+      for (int first = 0; first < 30_000; first += 500) {
+        IntStream.range(first, first + 500)
+            .mapToObj(i -> WriteOptions.DEFAULT.withId(new RequestId("past-" + i, 1), null))
+            .map(options -> client.async().put("past", KvValue.of(""), options))
+            .toList()
+            .forEach(CompletableFuture::join);
+      }
+      client.cluster().compact(client.delete("past").index()).join();
+      client.cluster().snapshot(0, Duration.ofMinutes(1)).join();
+      IntStream.rangeClosed(1, 3).forEach(cluster::restart);
+
+      checkReadme(cluster);
+      checkApiPage(cluster);
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void callsAreAnsweredByARestoredCluster(@TempDir Path lost) throws Exception {
+    Path source;
+    try (KvCluster cluster = Internals.clusterIn(lost, 1).start()) {
+      source = cluster.directory(1);
+      cluster.stop(1);
+    }
+    try (KvCluster cluster = Internals.clusterIn(directory, 3).build()) {
+      for (int id = 1; id <= 3; id++) {
+        String[] restore = {
+          "restore",
+          "" + source,
+          "--uncommitted",
+          "--id=" + id,
+          "--members=1,2,3",
+          "--cluster=test",
+          "--data-dir=" + cluster.directory(id)
+        };
+        assertThat(Tools.run(restore, System.out, System.err)).isEqualTo(ExitCode.CLEAN);
+        cluster.startNode(id);
+      }
+      cluster.awaitReady();
+      cluster.client().cluster().forgetClientIds().join();
+      IntStream.rangeClosed(1, 3).forEach(cluster::restart);
+
+      checkReadme(cluster);
+      checkApiPage(cluster);
+    }
+  }
+
+  private static void checkReadme(KvCluster cluster) throws Exception {
+    Map<String, List<String>> answers = answersTo(Path.of("..", "README.md"), cluster);
 
     assertThat(answers).containsOnlyKeys("Put", "Get");
     assertThat(answers.get("Get").get(0)).contains("\"found\":true", "\"value\":\"value1\"");
   }
 
-  @Test
-  void callsOfTheApiPageAreAnswered() throws Exception {
-    Map<String, List<String>> answers = answersTo(Path.of("..", "docs", "api.md"));
+  private static void checkApiPage(KvCluster cluster) throws Exception {
+    Map<String, List<String>> answers = answersTo(Path.of("..", "docs", "api.md"), cluster);
 
     assertThat(answers.get("CompareAndSet").get(0)).contains("\"succeeded\":true");
     assertThat(answers.get("Count").get(0)).contains("\"count\":\"1\"");
@@ -56,18 +130,17 @@ class ReadmeCallsTest {
     assertThat(answers.get("List")).last().asString().contains("job/1");
   }
 
-  /** Makes a page's calls on a new cluster, and returns the answers by the method's simple name. */
-  private Map<String, List<String>> answersTo(Path page) throws Exception {
+  /** Makes a page's calls, and returns the answers by the method's simple name. */
+  private static Map<String, List<String>> answersTo(Path page, KvCluster cluster)
+      throws Exception {
     Map<String, List<String>> answers = new HashMap<>();
-    try (KvCluster cluster = Internals.clusterIn(directory, 3).start()) {
-      for (Call call : calls(page)) {
-        String name = call.method().substring(call.method().indexOf('/') + 1);
-        // A watch goes on until its client ends it: ServedLeasesTest has some.
-        if (!name.equals("Watch")) {
-          answers
-              .computeIfAbsent(name, any -> new ArrayList<>())
-              .add(ReflectionClient.of(cluster, call.node()).call(call.method(), call.json()));
-        }
+    for (Call call : calls(page)) {
+      String name = call.method().substring(call.method().indexOf('/') + 1);
+      // A watch goes on until its client ends it: ServedLeasesTest has some.
+      if (!name.equals("Watch")) {
+        answers
+            .computeIfAbsent(name, any -> new ArrayList<>())
+            .add(ReflectionClient.of(cluster, call.node()).call(call.method(), call.json()));
       }
     }
     return answers;

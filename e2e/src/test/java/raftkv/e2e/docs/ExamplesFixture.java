@@ -68,6 +68,11 @@ abstract class ExamplesFixture {
     return manual.block(id);
   }
 
+  /** A block that another test covers, for a run under other conditions. */
+  Block again(String id) {
+    return manual.block(id);
+  }
+
   /** Runs the command for node 1 on three nodes, and waits until they serve. */
   List<Job> startThree(Block command) throws IOException {
     List<Job> nodes = new ArrayList<>();

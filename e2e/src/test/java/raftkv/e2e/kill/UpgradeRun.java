@@ -19,14 +19,19 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import raftkv.client.KvClient;
+import raftkv.client.WriteOptions;
+import raftkv.client.session.RequestId;
 import raftkv.e2e.cluster.ClosedPort;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
+import raftkv.e2e.cluster.PastClients;
 import raftkv.e2e.cluster.Program;
 import raftkv.e2e.cluster.Waiting;
 import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.StatusResponse;
+import raftkv.state.model.KvLimits;
 
 /**
  * Goal: a cluster can be upgraded from an earlier release node by node while clients write and
@@ -99,6 +104,7 @@ class UpgradeRun {
         backUp(cluster, level);
       }
       StoredData kept = written.shrink(cluster);
+      evictSessions(cluster, level);
       String featureReport;
       Verdict verdict;
       archiver = UpgradedArchiver.start(cluster, directory, released);
@@ -142,6 +148,32 @@ class UpgradeRun {
       assertSucceeded(earlier(cluster, "limits", "--data-quota", "100MiB"));
     }
     return level;
+  }
+
+  /** In a full store, or below level 5, the sessions could take the space that the load needs. */
+  private static boolean hasSpaceForSessions(int level) {
+    return !FULL && FormatLevel.of(level).budgetsSessions();
+  }
+
+  private static void evictSessions(Cluster cluster, int level) {
+    if (hasSpaceForSessions(level)) {
+      try (KvClient client = cluster.connect()) {
+        PastClients.write(client, "before-", KvLimits.DEFAULTS.maxSessions() + 100);
+      }
+    }
+  }
+
+  private static void acceptNewClientIds(Cluster cluster, int level) {
+    if (!hasSpaceForSessions(level)) {
+      return;
+    }
+    assertThat(statusOf(cluster, cluster.node(1)).getClientIdsBarred())
+        .isEqualTo(!FormatLevel.of(level).remembersEvictedIds());
+    try (KvClient client = cluster.connect()) {
+      client.cluster().forgetClientIds().join();
+      PastClients.write(client, "after-", 100);
+      client.delete("absent", WriteOptions.DEFAULT.withId(new RequestId("new", 1), null));
+    }
   }
 
   private static int keysToStore(int level) {
@@ -213,6 +245,7 @@ class UpgradeRun {
   }
 
   private void afterUpgrade(Cluster cluster, Load load, int level) {
+    acceptNewClientIds(cluster, level);
     if (level < FormatLevel.NEWEST.number()) {
       assertEarlierNodeIsRefused(cluster, load, cluster.node(2));
     }
