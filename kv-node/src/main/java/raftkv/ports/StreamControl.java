@@ -27,8 +27,8 @@ public interface StreamControl {
     return 0;
   }
 
-  /** How long ago the last bytes arrived of the request that is being delivered. */
-  default long queuedNanos() {
+  /** How long ago a request had arrived completely. Called once for each, as it is delivered. */
+  default long takeQueuedNanos() {
     return 0;
   }
 

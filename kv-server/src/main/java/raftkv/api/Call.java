@@ -150,7 +150,7 @@ public abstract class Call<T> implements Responder<T> {
     private final int requestBytes;
     private final StreamObserver<T> observer;
     private final ToLongFunction<T> size;
-    private final boolean isShed;
+    private @Nullable Boolean isShed;
     private boolean responded;
 
     Unary(
@@ -165,7 +165,6 @@ public abstract class Call<T> implements Responder<T> {
       this.requestBytes = requestBytes;
       this.observer = observer;
       this.size = size;
-      this.isShed = !guarded.admitRequest();
     }
 
     @Override
@@ -173,8 +172,12 @@ public abstract class Call<T> implements Responder<T> {
       return guarded.queuedNanos();
     }
 
+    /** Decided at the first read or write, so a status call cannot prolong the shedding. */
     @Override
     public boolean isShed() {
+      if (isShed == null) {
+        isShed = !guarded.admitRequest();
+      }
       return isShed;
     }
 

@@ -170,7 +170,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   /** Called before the handler gets a request. */
   void onRequest() {
     CallMetrics metrics = CallMetrics.of(context);
-    queuedNanos = control == null ? 0 : control.queuedNanos();
+    queuedNanos = control == null ? 0 : control.takeQueuedNanos();
     if (metrics != null) {
       metrics.queueWaits.record(queuedNanos);
     }
@@ -217,12 +217,13 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
       context.run(halfClose);
       return;
     }
-    checker.whenCurrent(
+    Runnable ifAdmitted =
         () -> {
           if (isOpen() && checker.admits()) {
             context.run(halfClose);
           }
-        });
+        };
+    context.run(() -> checker.whenCurrent(ifAdmitted));
   }
 
   /** Whether no response can reach the client any more. */

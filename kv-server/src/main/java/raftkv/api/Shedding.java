@@ -41,8 +41,7 @@ public final class Shedding {
 
   /** Takes note of a call with a deadline that leaves the queue. Returns whether it is served. */
   public boolean admit(long queuedNanos, long remainingNanos) {
-    if (queuedNanos < MIN_QUEUED_NANOS
-        || queuedNanos < remainingNanos) {
+    if (queuedNanos < MIN_QUEUED_NANOS || queuedNanos < remainingNanos) {
       return true;
     }
     long now = clock.getAsLong();

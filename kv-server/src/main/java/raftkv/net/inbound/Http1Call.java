@@ -64,7 +64,7 @@ public final class Http1Call implements StartingCall {
   }
 
   @Override
-  public long queuedNanos() {
+  public long takeQueuedNanos() {
     return queuedNanos;
   }
 

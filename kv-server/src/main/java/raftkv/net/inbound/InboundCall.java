@@ -76,8 +76,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
 
   private final long startDelayNanos;
 
-  /** When the last complete message had arrived. */
-  private long arrivalNanos;
+  final Arrivals arrivals = new Arrivals();
 
   InboundCall(
       InboundControl node, InboundConnection connection, Http2Stream stream, long startDelayNanos) {
@@ -106,7 +105,6 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   /** Handles a DATA frame of a call that has not ended. */
   void receive(ByteBuf data, boolean last) throws Http2Exception {
     if (kind == CallKind.MEMBER) {
-      arrivalNanos = connection.arrivalNanos();
       onMemberData.accept(data.readableBytes());
       connection.deliver(stream, data, last);
       return;
@@ -170,6 +168,14 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     return offset;
   }
 
+  private static int countMessages(ByteBuf buffer) {
+    int count = 0;
+    for (long offset = 0; buffer.readableBytes() - offset >= PREFIX_BYTES; count++) {
+      offset += messageBytes(buffer, (int) offset);
+    }
+    return count;
+  }
+
   private boolean isOversized(long bytesWithPrefix) {
     return bytesWithPrefix - PREFIX_BYTES > node.limits.messageBytes();
   }
@@ -191,7 +197,7 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     }
     if (messages.isReadable()) {
       onOversized = null;
-      arrivalNanos = connection.arrivalNanos();
+      arrivals.add(countMessages(messages), connection.arrivalNanos());
     }
     reject = null;
     if (reservation == Reservation.RECEIVING) {
@@ -329,13 +335,9 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     return startDelayNanos;
   }
 
-  long arrivalNanos() {
-    return arrivalNanos;
-  }
-
   @Override
-  public long queuedNanos() {
-    return connection.nowNanos() - arrivalNanos;
+  public long takeQueuedNanos() {
+    return kind == CallKind.MEMBER ? 0 : connection.nowNanos() - arrivals.take();
   }
 
   /** The client has consumed part of the responses. */

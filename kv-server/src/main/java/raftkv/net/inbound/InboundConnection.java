@@ -285,7 +285,9 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
 
     @Override
     protected void channelIdle(ChannelHandlerContext context, IdleStateEvent event) {
-      silentSeconds = (event.isFirst() ? 0 : silentSeconds) + STEP_SECONDS;
+      silentSeconds =
+          (event.isFirst() || ClientLane.isWaiting(context.channel()) ? 0 : silentSeconds)
+              + STEP_SECONDS;
       if (silentSeconds > InboundControl.PING_SECONDS) {
         Dismissal.cutOff(context.channel());
       }

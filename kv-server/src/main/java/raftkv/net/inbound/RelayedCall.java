@@ -302,7 +302,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
   }
 
   @Override
-  public long queuedNanos() {
+  public long takeQueuedNanos() {
     return link.nowNanos() - arrivalNanos;
   }
 
@@ -366,7 +366,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     public void onMessage(InputStream message) {
       Request request = Request.of(message);
       int bytes = request.bytes.length;
-      Arrived arrived = new Arrived(request, stream.arrivalNanos());
+      Arrived arrived = new Arrived(request, stream.arrivals.take());
       link.toLoop(() -> onRequest(arrived), bytes);
       if (hasOneRequest) {
         return;

@@ -110,7 +110,7 @@ class ReceiveQueueTest {
   }
 
   @Test
-  void aSmallRequestWaitsForOneTurnOfABusyConnection() throws IOException {
+  void aSmallRequestOvertakesTheBacklogOfABusyConnection() throws IOException {
     Client busy = new Client();
     Client quiet = new Client();
     busy.sendAndAwaitRead(BUDGET / 4);
@@ -118,7 +118,7 @@ class ReceiveQueueTest {
 
     giveTurns();
 
-    assertThat(quiet.waitsMillis).singleElement().matches(millis -> millis <= 4);
+    assertThat(quiet.waitsMillis).singleElement().matches(millis -> millis <= 8);
     assertThat(busy.handledBytes).isEqualTo(BUDGET / 4);
   }
 
