@@ -112,7 +112,8 @@ public final class Cli {
       // Building the model of a command takes milliseconds, so only the named one is built.
       if (all || name.equals(named)) {
         line.addSubcommand(name, Commands.create(name));
-        CommandHelp.install(line.getCommandSpec().subcommands().get(name).getCommandSpec());
+        CommandLine added = Objects.requireNonNull(line.getSubcommands().get(name));
+        CommandHelp.install(added.getCommandSpec());
       }
     }
     Commands.listInHelp(line.getCommandSpec());

@@ -14,9 +14,6 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** The help of one command: its own options, without those that all share, and examples. */
 final class CommandHelp {
-  private static final String COMMON_OPTIONS =
-      "%nFor the common options, such as --endpoints and -o json, see 'kv-cli --help'.%n";
-
   /** The arguments of each example. A command that has none, or shows its own, is not here. */
   static final Map<String, List<String>> EXAMPLES =
       Map.ofEntries(
@@ -69,6 +66,8 @@ final class CommandHelp {
   private static String ownOptions(Help help) {
     Stream<OptionSpec> all = help.commandSpec().options().stream();
     List<OptionSpec> own = all.filter(option -> !option.inherited() && !option.hidden()).toList();
-    return help.optionListExcludingGroups(own) + String.format(COMMON_OPTIONS);
+    return help.optionListExcludingGroups(own)
+        + String.format(
+            "%nFor the common options, such as --endpoints and -o json, see 'kv-cli --help'.%n");
   }
 }

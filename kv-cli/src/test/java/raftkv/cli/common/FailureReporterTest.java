@@ -164,14 +164,14 @@ class FailureReporterTest {
   void missingAnswerIsReportedInPlainWords() {
     fixture.cluster().node(1).hang();
 
-    Call write =
-        fixture.timeOutAfter("waiting for a response", 1, "put k v --client-id me --seq 1");
+    // The write waits for the node's status.
+    Call write = fixture.timeOutAfter("could be sent", 1, "put k v --client-id me --seq 1");
     Call read = fixture.timeOutAfter("waiting for a response", 1, "get k");
 
     assertThat(write.code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(write.err())
         .contains("put 'k': OUTCOME UNKNOWN, it may have been applied: ")
-        .contains("timed out waiting for a response\n")
+        .contains("timed out before the request could be sent\n")
         .contains("Hint: this shows the outcome", " outcome --client-id me --seq 1\n");
     assertThat(read.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(read.err())

@@ -126,6 +126,8 @@ final class ConfigurationToolsTest {
             "warning: writes after index 28 are lost; restore from the survivor with the highest"
                 + " last term, then index",
             "warning: never start a member of the old cluster from its old directory again",
+            "new client ids need a session_start until you run 'kv-cli forget-client-ids'; do that"
+                + " once no program will retry a write from before",
             "the last restored write is from");
     assertThat(restored().clusterId()).isNotEqualTo(OLD_CLUSTER);
     assertThat(restored().allMembers()).isEqualTo(ids(1));

@@ -50,8 +50,9 @@ import raftkv.storage.wal.WalConfig;
 final class RestoreToolTest {
   private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final long FIRST = RestoreRequest.DEFAULT_GAP + 33;
-  private static final String ONLY_THE_LAST_WRITE =
-      "kv-server restore: the last restored write is from .*\n";
+  private static final String ONLY_THE_USUAL_NOTES =
+      "kv-server restore: new client ids need .* 'kv-cli forget-client-ids'.*\n"
+          + "kv-server restore: the last restored write is from .*\n";
 
   @TempDir Path temporary;
 
@@ -72,7 +73,7 @@ final class RestoreToolTest {
   void eachMemberHasTheSameStateAndCounts() throws IOException {
     for (int id = 1; id <= 3; id++) {
       Run run = restore(backup, id, "word");
-      assertThat(run.err).matches(ONLY_THE_LAST_WRITE);
+      assertThat(run.err).matches(ONLY_THE_USUAL_NOTES);
       assertThat(run.code).isEqualTo(ExitCode.CLEAN);
       assertThat(run.out).contains("restored the state at index 33: 7 keys").contains("" + FIRST);
     }
@@ -99,7 +100,7 @@ final class RestoreToolTest {
     Files.writeString(directory.resolve(".DS_Store"), "Finder");
     Files.writeString(directory.resolve("desktop.ini"), "Explorer");
 
-    assertThat(restore(backup, 1, "word").err).matches(ONLY_THE_LAST_WRITE);
+    assertThat(restore(backup, 1, "word").err).matches(ONLY_THE_USUAL_NOTES);
 
     assertThat(start(1).commitIndex()).isEqualTo(FIRST);
     assertThat(directory.resolve(".DS_Store")).hasContent("Finder");
@@ -112,7 +113,7 @@ final class RestoreToolTest {
     Path directory = Files.createDirectories(directory(1));
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwx---"));
 
-    assertThat(restore(backup, 1, "word").err).matches(ONLY_THE_LAST_WRITE);
+    assertThat(restore(backup, 1, "word").err).matches(ONLY_THE_USUAL_NOTES);
 
     assertThat(Files.getPosixFilePermissions(directory))
         .isEqualTo(PosixFilePermissions.fromString("rwxrwx---"));

@@ -129,10 +129,7 @@ final class ReferenceState {
     } else if (command instanceof GrantLease grant) {
       return grant(grant);
     } else if (command instanceof RevokeLease revoke) {
-      if (!leases.containsKey(revoke.lease())) {
-        throw new Rejection(Rejection.Reason.LEASE_NOT_FOUND, revoke.lease());
-      }
-      return new RevokeLease.Done(index, removeLease(revoke.lease()), false);
+      return revoke(revoke.lease());
     } else if (command instanceof EndLeases end) {
       return end(end);
     } else if (command instanceof LeaseTimes times) {
@@ -156,6 +153,13 @@ final class ReferenceState {
       return new ForgetClientIds.Done(index, false);
     }
     throw new IllegalStateException("no model of " + command);
+  }
+
+  private KvAnswer revoke(long lease) throws Rejection {
+    if (!leases.containsKey(lease)) {
+      throw new Rejection(Rejection.Reason.LEASE_NOT_FOUND, lease);
+    }
+    return new RevokeLease.Done(index, removeLease(lease), false);
   }
 
   // Single keys.
