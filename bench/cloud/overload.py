@@ -19,6 +19,7 @@ QUOTA = 0.2
 # Between the rows. Below one core, the launcher chooses the same JVM options as for QUOTA.
 RELAXED = 0.9
 HOLDERS, MANY_HOLDERS = 72, 2000
+OTHER_HOLDERS = (1000, 1500, 3000, 4000, 6000)
 SPIKE_BEGIN, SPIKE_END, SPIKE_RUN = 4, 14, 40
 
 
@@ -213,7 +214,7 @@ def on_warm_clusters(session: Session) -> None:
     with contextlib.ExitStack() as undo:
         trials = [undo.enter_context(new_trial(session, system)) for system in session.systems]
         for trial in trials:
-            trial.warm_up(12)
+            trial.warm_up(30)
         for trial in session.in_turns(trials) if session.chosen(rows) else ():
             trial.record("C, calls per second", trial.measure_capacity())
             for row in session.chosen(rows):
@@ -221,16 +222,15 @@ def on_warm_clusters(session: Session) -> None:
                 if isinstance(outcome, Outcome) and label not in charts:
                     charts[label] = panel("raft-kv" if label == THIS_TREE else label, trial.capacity, outcome)
                     (session.logs / "overload.svg").write_text(panels(list(charts.values())))
-        if session.chosen(["more holders"]):
-            for holders in range(2 * MANY_HOLDERS, 5 * MANY_HOLDERS, MANY_HOLDERS):
-                if not leader_stalls(trials[0], holders):
-                    break
+        for holders in OTHER_HOLDERS if session.chosen(["holders"]) else ():
+            if not leader_stalls(trials[0], holders):
+                break
 
 
 def overload(session: Session) -> None:
     """Stalls, spikes and herds of clients, on nodes with 0.2 core. Draws overload.svg, of the first round."""
     os.environ.update(KV_HEAP="256m", KV_DIRECT="128m")
-    if session.chosen(["O1", "O2", "O3, 2 C", "O3, 5 C", "O4", "more holders"]):
+    if session.chosen(["O1", "O2", "O3, 2 C", "O3, 5 C", "O4", "holders"]):
         on_warm_clusters(session)
     for row in session.chosen(["O5", "O6"]):
         for system in session.in_turns(session.systems):
