@@ -79,7 +79,8 @@ public final class LoadUndo {
     }
     root.terminal().out().flush();
     root.terminal().message("kv-cli: to undo: " + command);
-    if (byFolder.size() > MAX_COMMANDS) {
+    if (byFolder.size() > MAX_COMMANDS
+        || byFolder.values().stream().anyMatch(KeyRange.Prefix.class::isInstance)) {
       root.terminal()
           .message("  That also takes back others' writes under the prefix: try --dry-run first.");
     }

@@ -153,6 +153,12 @@ class LiveKeysTest {
   }
 
   @Test
+  void undoOfAPrefixWarnsOfOtherKeys() {
+    assertThat(call("load -", "warned/a 1\nwarned/b 2\n").err())
+        .contains("revert --prefix warned/ ", "others' writes");
+  }
+
+  @Test
   void undoIsInTheJsonAndSplitsNoCharacter() {
     Call load = call("load - -o json", "a/$(x)\ud83d\ude00 1\na/$(x)\ud83d\ude01 2\n");
 
@@ -176,8 +182,10 @@ class LiveKeysTest {
     assertThat(call(command + " --force", file + "# a comment\n").code()).isZero();
     assertThat(call(command + " -o json", "host db2\n").out().replace('"', '\''))
         .isEqualTo(
-            "{'operation':'update','key':'app/host'}\n"
-                + "{'create':0,'update':1,'unchanged':0,'dry_run':true}\n");
+            """
+            {'operation':'update','key':'app/host'}
+            {'create':0,'update':1,'unchanged':0,'dry_run':true}
+            """);
     assertThat(stored()).isEqualTo(BEFORE);
   }
 

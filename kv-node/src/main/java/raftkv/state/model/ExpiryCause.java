@@ -14,7 +14,8 @@ public enum ExpiryCause {
   /** The request's {@code session_start} does not rule out an earlier session. */
   SESSION_START(3);
 
-  private static final String FORGET = "root has run 'kv-cli forget-client-ids'";
+  private static final String FORGET =
+      ". Or have root read the help of 'kv-cli forget-client-ids' and run it, and use a new id";
 
   private final int code;
 
@@ -42,18 +43,16 @@ public enum ExpiryCause {
       case IDS_UNKNOWN ->
           "the cluster does not know which ids were used before a restore or an eviction"
               + withStart
-              + " or after "
               + FORGET;
       case ID_USED ->
           "this client_id may have had an earlier session: use a new client_id. If that fails too,"
               + " use one with session_start "
               + currentIndex
-              + " or after "
               + FORGET;
       case ID_FORM ->
           "a client_id of 32 hex digits needs session_start once sessions were evicted"
               + withStart
-              + " or of another form";
+              + ". Or use a new id of another form";
       case SESSION_START ->
           "this session_start does not rule out an earlier session of the client_id" + withStart;
     };
