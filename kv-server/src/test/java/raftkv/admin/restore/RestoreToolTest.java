@@ -51,8 +51,10 @@ final class RestoreToolTest {
   private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final long FIRST = RestoreRequest.DEFAULT_GAP + 33;
   private static final String ONLY_THE_USUAL_NOTES =
-      "kv-server restore: new client ids need .* 'kv-cli forget-client-ids'.*\n"
-          + "kv-server restore: the last restored write is from .*\n";
+      """
+      kv-server restore: new client ids need .* 'kv-cli forget-client-ids'.*
+      kv-server restore: the last restored write is from .*
+      """;
 
   @TempDir Path temporary;
 
