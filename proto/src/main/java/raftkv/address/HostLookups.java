@@ -2,89 +2,83 @@ package raftkv.address;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Runs at most one lookup per host at a time. A lookup blocks and cannot be cancelled, and with a
- * dead name server it takes longer than an attempt to connect may. So it outlives the attempt that
- * began it: later attempts join it, and then reuse its result.
- *
- * <p>A result is reused for four times as long as its lookup took, and for at most a minute. With a
- * healthy name server that is next to no time, so a host that has moved is found at once. Failures
- * are not reused. Thread-safe.
+ * Looks up hosts, and remembers the last good addresses of each, so that failover works without
+ * DNS. A lookup blocks and cannot be cancelled, so later attempts to connect join the one in
+ * flight. Thread-safe.
  */
 final class HostLookups {
-  private static final int REUSE_FACTOR = 4;
-  private static final long MAX_REUSE_NANOS = 60_000_000_000L;
+  /** Beyond this, the host that was dialed longest ago is forgotten. */
+  static final int MAX_HOSTS = 1_024;
 
   /** The system's lookup, which blocks. */
   interface NameService {
     List<InetAddress> addressesOf(String host) throws UnknownHostException;
   }
 
-  private static final class Lookup {
-    final CompletableFuture<List<InetAddress>> result = new CompletableFuture<>();
-
-    // Guarded by the map.
-    boolean hasEnded;
-    long expiresNanos;
-  }
+  /**
+   * One lookup of a host.
+   *
+   * @param lastGood the result of the last successful lookup before this one; empty if none
+   * @param result the new addresses, or the last good ones if the lookup fails
+   */
+  record Lookup(List<InetAddress> lastGood, CompletableFuture<List<InetAddress>> result) {}
 
   private final NameService names;
-  private final LongSupplier clock;
+  private final Map<String, Lookup> newest = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** Each call removes what has expired, so only hosts that were dialled lately are here. */
-  private final Map<String, Lookup> byHost = new HashMap<>();
-
-  HostLookups(NameService names, LongSupplier clock) {
+  HostLookups(NameService names) {
     this.names = names;
-    this.clock = clock;
   }
 
-  /** The addresses of a host. A new lookup, if one is needed, runs on the executor. */
-  CompletableFuture<List<InetAddress>> addressesOf(String host, Executor executor) {
-    Lookup fresh = new Lookup();
-    synchronized (byHost) {
-      long now = clock.getAsLong();
-      byHost.values().removeIf(lookup -> lookup.hasEnded && now - lookup.expiresNanos >= 0);
-      Lookup known = byHost.putIfAbsent(host, fresh);
-      if (known != null) {
-        return known.result;
+  /** Returns the lookup in flight, or starts one on the executor. */
+  Lookup lookUp(String host, Executor executor) {
+    Lookup lookup;
+    synchronized (newest) {
+      Lookup last = newest.get(host);
+      if (last != null && !last.result.isDone()) {
+        return last;
+      }
+      lookup = new Lookup(addressesOf(last), new CompletableFuture<>());
+      newest.put(host, lookup);
+      if (newest.size() > MAX_HOSTS) {
+        newest.remove(newest.keySet().iterator().next());
       }
     }
     try {
-      executor.execute(() -> run(host, fresh));
+      executor.execute(() -> run(host, lookup));
     } catch (RuntimeException | OutOfMemoryError noThread) {
-      fail(fresh, noThread);
+      fail(lookup, noThread);
     }
-    return fresh.result;
+    return lookup;
+  }
+
+  private static List<InetAddress> addressesOf(@Nullable Lookup ended) {
+    return ended == null || ended.result.isCompletedExceptionally()
+        ? List.of()
+        : ended.result.join();
   }
 
   private void run(String host, Lookup lookup) {
-    long begun = clock.getAsLong();
     try {
-      List<InetAddress> found = names.addressesOf(host);
-      end(lookup, Math.min(MAX_REUSE_NANOS, REUSE_FACTOR * (clock.getAsLong() - begun)));
-      lookup.result.complete(found);
+      lookup.result.complete(names.addressesOf(host));
     } catch (UnknownHostException | RuntimeException failure) {
       fail(lookup, failure);
     }
   }
 
-  private void fail(Lookup lookup, Throwable failure) {
-    end(lookup, 0);
-    lookup.result.completeExceptionally(failure);
-  }
-
-  private void end(Lookup lookup, long reuseNanos) {
-    synchronized (byHost) {
-      lookup.hasEnded = true;
-      lookup.expiresNanos = clock.getAsLong() + reuseNanos;
+  private static void fail(Lookup lookup, Throwable failure) {
+    if (lookup.lastGood.isEmpty()) {
+      lookup.result.completeExceptionally(failure);
+    } else {
+      lookup.result.complete(lookup.lastGood);
     }
   }
 }

@@ -15,14 +15,18 @@ import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a channel the addresses of one node, all that the system knows, and asks anew whenever a
- * connection failed or ended. Only a slow lookup is reused for a while ({@link HostLookups}).
+ * Tells a channel the addresses of one node. If DNS is down or slow, those are the last good ones
+ * ({@link HostLookups}).
  *
  * <p>gRPC's own resolver takes names through a URI, remembers them for 30 s, uses the proxy of
  * {@code https.proxyHost}, and loads 50 ms of classes.
@@ -34,19 +38,24 @@ public final class NodeResolver extends NameResolverProvider {
   private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1?[0-9]{1,2})";
   private static final Pattern IPV4 = Pattern.compile("(" + OCTET + "[.]){3}" + OCTET);
 
-  private static final HostLookups LOOKUPS =
-      new HostLookups(NodeResolver::addressesOf, System::nanoTime);
+  /** A working name server gets this long, because an old address may be another's by now. */
+  private static final long LOOKUP_WAIT_MILLIS = 100;
+
+  private static final HostLookups LOOKUPS = new HostLookups(NodeResolver::addressesOf);
 
   private final NodeAddress address;
-  private final List<InetAddress> last;
+  private final UnaryOperator<List<InetAddress>> choice;
+  private final boolean refreshes;
 
-  private NodeResolver(NodeAddress address, List<InetAddress> last) {
+  private NodeResolver(
+      NodeAddress address, UnaryOperator<List<InetAddress>> choice, boolean refreshes) {
     this.address = address;
-    this.last = last;
+    this.choice = choice;
+    this.refreshes = refreshes;
   }
 
   /**
-   * The builder of a channel to that node.
+   * The builder of a channel to that node. It asks anew whenever a connection failed or ended.
    *
    * @param forTarget makes a builder of a target, which only names this resolver
    */
@@ -60,15 +69,31 @@ public final class NodeResolver extends NameResolverProvider {
    *
    * @param last the records to try only after all others, in this order
    */
-  @SuppressWarnings("deprecation") // The other way is a resolver for the whole process.
   public static <B extends ManagedChannelBuilder<B>> B channelTo(
       NodeAddress address, List<InetAddress> last, Function<String, B> forTarget) {
-    return forTarget.apply(SCHEME + ":///").nameResolverFactory(new NodeResolver(address, last));
+    UnaryOperator<List<InetAddress>> order =
+        found -> found.stream().sorted(Comparator.comparingInt(last::indexOf)).toList();
+    return new NodeResolver(address, order, true).install(forTarget);
+  }
+
+  /**
+   * The builder of a channel that makes a single attempt to connect, and so a single lookup.
+   *
+   * @param choice picks the records to try, in their order. Called on any thread
+   */
+  public static <B extends ManagedChannelBuilder<B>> B attemptTo(
+      NodeAddress address, UnaryOperator<List<InetAddress>> choice, Function<String, B> forTarget) {
+    return new NodeResolver(address, choice, false).install(forTarget);
+  }
+
+  @SuppressWarnings("deprecation") // The other way is a resolver for the whole process.
+  private <B extends ManagedChannelBuilder<B>> B install(Function<String, B> forTarget) {
+    return forTarget.apply(SCHEME + ":///").nameResolverFactory(this);
   }
 
   @Override
   public NameResolver newNameResolver(URI target, NameResolver.Args args) {
-    return new Resolution(address, last, args);
+    return new Resolution(args);
   }
 
   @Override
@@ -120,16 +145,12 @@ public final class NodeResolver extends NameResolverProvider {
   }
 
   /** For one channel; everything but the lookup itself is in the channel's own order. */
-  private static final class Resolution extends NameResolver {
-    private final NodeAddress address;
-    private final List<InetAddress> last;
+  private final class Resolution extends NameResolver {
     private final Args args;
     private @Nullable Listener2 listener;
     private boolean asking;
 
-    Resolution(NodeAddress address, List<InetAddress> last, Args args) {
-      this.last = last;
-      this.address = address;
+    Resolution(Args args) {
       this.args = args;
     }
 
@@ -147,23 +168,36 @@ public final class NodeResolver extends NameResolverProvider {
     @Override
     public void start(Listener2 told) {
       listener = told;
-      refresh();
+      ask();
     }
 
     @Override
     public void refresh() {
-      if (asking) {
-        return;
+      if (refreshes && !asking) {
+        ask();
       }
+    }
+
+    private void ask() {
       asking = true;
       Executor executor = isKnown(address.host()) ? Runnable::run : args.getOffloadExecutor();
       var unused =
-          LOOKUPS
-              .addressesOf(address.host(), executor)
+          withoutLongWait(LOOKUPS.lookUp(address.host(), executor))
               .whenComplete(
                   (found, failure) ->
                       args.getSynchronizationContext()
                           .execute(() -> tell(resultOf(found, failure))));
+    }
+
+    private CompletableFuture<List<InetAddress>> withoutLongWait(HostLookups.Lookup lookup) {
+      CompletableFuture<List<InetAddress>> result = lookup.result().copy();
+      if (!result.isDone() && !lookup.lastGood().isEmpty()) {
+        Runnable fallBack = () -> result.complete(lookup.lastGood());
+        var unused =
+            args.getScheduledExecutorService()
+                .schedule(fallBack, LOOKUP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+      }
+      return result;
     }
 
     private void tell(ResolutionResult found) {
@@ -181,12 +215,11 @@ public final class NodeResolver extends NameResolverProvider {
         Status failed =
             Status.UNAVAILABLE
                 .withDescription("Unable to resolve host " + address.host())
-                .withCause(failure);
+                .withCause(failure instanceof CompletionException ? failure.getCause() : failure);
         return result.setAddressesOrError(StatusOr.fromStatus(failed)).build();
       }
       List<EquivalentAddressGroup> groups = new ArrayList<>();
-      for (InetAddress one :
-          found.stream().sorted(Comparator.comparingInt(last::indexOf)).toList()) {
+      for (InetAddress one : choice.apply(found)) {
         groups.add(new EquivalentAddressGroup(new InetSocketAddress(one, address.port())));
       }
       return result.setAddressesOrError(StatusOr.fromValue(groups)).build();

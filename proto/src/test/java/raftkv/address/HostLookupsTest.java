@@ -7,20 +7,15 @@ import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class HostLookupsTest {
-  private static final long MILLI = 1_000_000;
   private static final List<InetAddress> FOUND = List.of(InetAddress.getLoopbackAddress());
 
   private final Queue<Runnable> started = new ArrayDeque<>();
-  private long nowNanos;
-  private long lookupMillis = 5_000;
-  private final HostLookups lookups = new HostLookups(this::lookUp, () -> nowNanos);
+  private final HostLookups lookups = new HostLookups(this::addressesOf);
+  private List<InetAddress> records = FOUND;
 
   @Test
   void attemptsShareTheLookupOfTheirHost() {
@@ -31,57 +26,75 @@ class HostLookupsTest {
 
     started.remove().run();
 
-    assertThat(first).isCompletedWithValue(FOUND);
-    assertThat(second).isCompletedWithValue(FOUND);
-    assertThat(other).isNotDone();
-  }
-
-  @ParameterizedTest
-  @CsvSource({"1, 4", "5000, 20000", "30000, 60000"})
-  void theSlowerALookupTheLongerItIsReused(long tookMillis, long reusedMillis) {
-    lookupMillis = tookMillis;
-    var unused = ask("one");
-    started.remove().run();
-
-    nowNanos += reusedMillis * MILLI - 1;
-    assertThat(ask("one")).isCompletedWithValue(FOUND);
-    nowNanos++;
-    assertThat(ask("one")).isNotDone();
-    assertThat(started).hasSize(1);
+    assertThat(first.result()).isCompletedWithValue(FOUND);
+    assertThat(second.result()).isCompletedWithValue(FOUND);
+    assertThat(other.result()).isNotDone();
   }
 
   @Test
-  void aFailureIsNotReused() {
-    var failed = ask("unknown");
-    started.remove().run();
+  void theLastGoodAddressesOutliveAnyNumberOfFailures() {
+    complete("one");
+    records = List.of();
 
-    assertThat(failed).isCompletedExceptionally();
-    assertThat(ask("unknown")).isNotDone();
+    for (int i = 0; i < 3; i++) {
+      assertThat(complete("one").result()).isCompletedWithValue(FOUND);
+    }
+    assertThat(ask("one").lastGood()).isEqualTo(FOUND);
+  }
+
+  @Test
+  void aHostThatHasMovedIsFoundByTheNextLookup() throws UnknownHostException {
+    complete("one");
+    records = List.of(InetAddress.getByAddress(new byte[] {127, 0, 0, 2}));
+
+    assertThat(complete("one").result()).isCompletedWithValue(records);
+    assertThat(ask("one").lastGood()).isEqualTo(records);
+  }
+
+  @Test
+  void aHostThatWasNeverFoundFailsUntilItIs() {
+    records = List.of();
+    assertThat(complete("one").result()).isCompletedExceptionally();
+
+    records = FOUND;
+    assertThat(complete("one").result()).isCompletedWithValue(FOUND);
+  }
+
+  @Test
+  void onlyTheHostDialedLongestAgoIsForgotten() {
+    for (int i = 0; i <= HostLookups.MAX_HOSTS; i++) {
+      complete("host" + i);
+    }
+
+    assertThat(ask("host1").lastGood()).isEqualTo(FOUND);
+    assertThat(ask("host0").lastGood()).isEmpty();
   }
 
   @Test
   void aLookupThatCannotStartDoesNotBlockLaterOnes() {
     var failed =
-        lookups.addressesOf(
+        lookups.lookUp(
             "one",
             task -> {
               throw new RejectedExecutionException();
             });
 
-    assertThat(failed).isCompletedExceptionally();
-    assertThat(ask("one")).isNotDone();
-    assertThat(started).hasSize(1);
+    assertThat(failed.result()).isCompletedExceptionally();
+    assertThat(complete("one").result()).isCompletedWithValue(FOUND);
   }
 
-  private CompletableFuture<List<InetAddress>> ask(String host) {
-    return lookups.addressesOf(host, started::add);
+  private HostLookups.Lookup ask(String host) {
+    return lookups.lookUp(host, started::add);
   }
 
-  private List<InetAddress> lookUp(String host) throws UnknownHostException {
-    nowNanos += lookupMillis * MILLI;
-    if (host.equals("unknown")) {
+  private HostLookups.Lookup complete(String host) {
+    return lookups.lookUp(host, Runnable::run);
+  }
+
+  private List<InetAddress> addressesOf(String host) throws UnknownHostException {
+    if (records.isEmpty()) {
       throw new UnknownHostException(host);
     }
-    return FOUND;
+    return records;
   }
 }

@@ -15,7 +15,6 @@ import com.tngtech.archunit.lang.ArchRule;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.BaseStream;
-import raftkv.address.NodeResolver;
 
 /**
  * Rules against calls that make runs differ, and against calls that end the process from the wrong
@@ -76,7 +75,7 @@ final class BannedCalls {
         .should()
         .accessTargetWhere(any("a clock, a random source, or a thread", BannedCalls::isHiddenInput))
         .as(
-            "clocks, random sources and threads are called only in server.runtime, Main, NodeResolver, S3Settings, client, cli, bench")
+            "clocks, random sources and threads are called only in server.runtime, Main, S3Settings, client, cli, bench")
         .allowEmptyShould(true);
   }
 
@@ -122,14 +121,11 @@ final class BannedCalls {
     DescribedPredicate<JavaClass> main = describe("Main", BannedCalls::isMain);
     DescribedPredicate<JavaClass> client =
         resideInAPackage("raftkv.client..").and(not(resideInAPackage("raftkv.client.session..")));
-    // It times the system's name lookups, which no simulated code makes.
-    DescribedPredicate<JavaClass> resolver = JavaClass.Predicates.equivalentTo(NodeResolver.class);
     // It gives the retries of real requests their clock. Tests replace the whole store.
     DescribedPredicate<JavaClass> s3 = JavaClass.Predicates.simpleName("S3Settings");
     return not(
         resideInAnyPackage("raftkv.server.runtime..", "raftkv.cli..", "raftkv.bench..")
             .or(client)
-            .or(resolver)
             .or(s3)
             .or(main));
   }
