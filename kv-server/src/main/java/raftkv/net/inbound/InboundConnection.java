@@ -33,6 +33,7 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
   private final Http2Connection http2;
   private final Http2Connection.PropertyKey callKey;
   private final DefaultHttp2LocalFlowController flow;
+  private final Delivery delivery;
 
   /** The number of long-lived calls that the advertised stream limit allows for. */
   private int advertisedStreams;
@@ -43,6 +44,7 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     this.node = node;
     this.context = context;
     this.account = new InboundBudget.Account(context.executor());
+    this.delivery = new Delivery(context.executor().ticker());
     this.handler = handler;
     this.http2 = handler.connection();
     this.callKey = http2.newKey();
@@ -57,6 +59,7 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     handler.connection().addListener(connection.new StreamEnds());
     connection.setWindow(handler.connection().connectionStream(), FULL_WINDOW_BYTES, false);
     context.pipeline().addBefore(context.name(), null, new Silence());
+    context.pipeline().addBefore(context.name(), null, connection.delivery);
     if (context.channel().eventLoop() instanceof ConnectionLoop loop) {
       context.pipeline().addBefore(context.name(), null, loop.beginHttp2());
     }
@@ -66,12 +69,13 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
   /** gRPC sends GOAWAY, and accepts calls until the client has confirmed it. */
   @Override
   public void announceEnd() {
+    delivery.awaitClient();
     var unused = context.channel().close();
   }
 
   @Override
   public boolean hasCalls() {
-    return !calls.isEmpty() || isWaiting();
+    return !calls.isEmpty() || isWaiting() || delivery.isPending();
   }
 
   /** Whether the client has sent bytes that this node has not handled yet. */
