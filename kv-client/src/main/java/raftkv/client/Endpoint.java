@@ -1,30 +1,30 @@
 package raftkv.client;
 
-import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ConnectionCheck.Health;
 
 /**
  * A source of connections (ADR 130). An address may be a load balancer, or a name with several
- * records, so the next connection may reach another node. Calls use the <i>current</i> connection,
- * which gRPC makes at the first call, and again after it was closed.
+ * records, so the next connection may reach another node. Calls use the <i>current</i> connection.
+ * The first call opens it, and so does the first after it is spent, if the {@link Dialer} allows.
  *
- * <p>While requests or watches use the endpoint, that connection is checked once a second. If it is
+ * <p>While requests or streams use the endpoint, that connection is checked once a second. If it is
  * silent, its node is not ready, or a read on it stalls, the client looks for a better one:
  *
  * <pre>
  *   where             how                                        if it serves
- *   this endpoint     opens candidates, as DialPace allows       it becomes current
+ *   this endpoint     opens candidates, as the Dialer allows     it becomes current
  *   other endpoints   checks their connections once a second     it is preferred
  * </pre>
  *
- * <p>Either way the watches and a login move, and {@code Attempts} repeats the requests that it
+ * <p>Either way the streams and a login move, and {@code Attempts} repeats the requests that it
  * may. Until then the old connection stays in use. Afterwards it is <i>retired</i>: it takes no new
  * calls, and closes when its calls have ended. Owned by the loop.
  */
@@ -34,44 +34,47 @@ final class Endpoint {
   /** A request keeps its endpoint in use until the check after it has had time to fail. */
   private static final long USE_NANOS = 2_500_000_000L;
 
-  /** Another candidate is opened only while all earlier ones are silent. */
-  static final int MAX_CANDIDATES = 3;
-
   private static final int MAX_RETIRED = 2;
-  private static final int MAX_REMEMBERED_RECORDS = 16;
+
+  /** A stream that any node could serve. */
+  interface Movable {
+    /** Leaves its connection for the current one of that endpoint, which may be the same. */
+    void moveTo(int endpoint);
+  }
 
   private final Engine engine;
   private final Address address;
   private final Origin origin;
-  private final DialPace pace;
+  private final Dialer dialer;
   private final SharedTimer checks;
   private final SharedTimer dials;
+
+  /** Bounded by the dialer's pauses and the timeout of a check. */
   private final List<NodeChannel> candidates = new ArrayList<>();
+
   private final Deque<NodeChannel> retired = new ArrayDeque<>();
-  private final Set<ResumingWatch> watches = new LinkedHashSet<>();
+  private final Set<Movable> streams = new LinkedHashSet<>();
 
-  /** The records of the name, the most recently dialed last. */
-  private final List<InetAddress> dialed = new ArrayList<>();
-
-  private NodeChannel current;
+  private @Nullable NodeChannel current;
   private Health health = Health.SERVING;
 
   /** The connection whose check is in flight, unless that is a candidate. */
   private @Nullable NodeChannel checked;
 
-  /** The candidate that has neither responded nor been silent yet. */
-  private @Nullable NodeChannel awaited;
+  private @Nullable NodeChannel newestCandidate;
+  private Dialer.Last lastAttempt = Dialer.Last.FAILED;
 
   /** A node says that it is ready for 3 s after its last read, so checks now read as well. */
   private boolean stalled;
 
+  private boolean wantsAnotherNode;
   private long usedUntilNanos;
   private boolean closed;
 
   /** How the client came to know an endpoint. */
   enum Origin {
     CONFIGURED,
-    /** Only its first connection was verified (safety rule 13.19), so it opens no candidates. */
+    /** Only its first connection was verified (safety rule 13.19), so it opens no other. */
     DISCOVERED
   }
 
@@ -80,15 +83,41 @@ final class Endpoint {
     this.address = address;
     this.origin = origin;
     this.usedUntilNanos = engine.loop().nowNanos();
-    this.pace = new DialPace(engine.random(), usedUntilNanos);
+    this.dialer = new Dialer(engine.random(), usedUntilNanos);
     this.checks = new SharedTimer(engine.loop(), this::onCheckDue);
     this.dials = new SharedTimer(engine.loop(), this::onDialDue);
-    this.current = newConnection();
   }
 
-  /** The connection for new calls. */
+  /** The connection for a new call. During the dialer's pause, that is the spent one. */
   NodeChannel connection() {
-    return current;
+    NodeChannel known = current;
+    if (known == null || (known.isSpent() && mayDial() && redialDelayNanos() <= 0)) {
+      known = newConnection();
+      replaceCurrent(known);
+      lastAttempt = Dialer.Last.SILENT;
+      if (closed) {
+        known.close();
+      }
+    }
+    return known;
+  }
+
+  boolean isCurrent(NodeChannel connection) {
+    return connection == current;
+  }
+
+  /** How long a spent connection is not replaced. */
+  long redialDelayNanos() {
+    return dialer.nextNanos(Dialer.Last.FAILED) - engine.loop().nowNanos();
+  }
+
+  /** See {@link Dialer#isOutage}. */
+  boolean isOutage() {
+    return dialer.isOutage();
+  }
+
+  private boolean mayDial() {
+    return origin == Origin.CONFIGURED && !closed;
   }
 
   /** Notes that a request depends on this endpoint now. */
@@ -98,17 +127,26 @@ final class Endpoint {
     checks.fireBy(now + CHECK_INTERVAL_NANOS);
   }
 
-  void add(ResumingWatch watch) {
-    watches.add(watch);
+  void add(Movable stream) {
+    streams.add(stream);
     use();
   }
 
-  void remove(ResumingWatch watch) {
-    watches.remove(watch);
+  void remove(Movable stream) {
+    streams.remove(stream);
   }
 
   private boolean isInUse() {
-    return !closed && (!watches.isEmpty() || engine.loop().nowNanos() - usedUntilNanos < 0);
+    return !closed && (!streams.isEmpty() || engine.loop().nowNanos() - usedUntilNanos < 0);
+  }
+
+  /**
+   * Tries one new connection for later calls, because a node that serves has refused a call that
+   * another node may accept. Open streams stay where they are.
+   */
+  void tryAnotherNode() {
+    wantsAnotherNode = true;
+    dials.fireBy(dialer.nextNanos(lastAttempt));
   }
 
   /** Takes note of whether a linearizable read on a connection completed in time. */
@@ -132,7 +170,7 @@ final class Endpoint {
     if (health != Health.SERVING) {
       lookElsewhere();
     }
-    NodeChannel connection = current;
+    NodeChannel connection = connection();
     if (checked != connection) {
       checked = connection;
       new ConnectionCheck(
@@ -151,28 +189,34 @@ final class Endpoint {
 
   private void onChecked(NodeChannel connection, Health result) {
     if (connection == current && isInUse()) {
+      if (result == Health.SERVING) {
+        dialer.onServing();
+      }
       onHealth(result);
     }
   }
 
   private void onHealth(Health found) {
     boolean served = health == Health.SERVING;
+    if (found == Health.SILENT && health != found) {
+      lastAttempt = Dialer.Last.FAILED;
+      dials.fireBy(dialer.nextNanos(lastAttempt));
+    }
     health = found;
-    if (found == Health.SERVING) {
+    if (found == Health.SERVING && !served) {
       stalled = false;
       closeCandidates();
-    } else if (served) {
+    } else if (found != Health.SERVING && served) {
       engine.trace(this + (found == Health.SILENT ? " is silent" : " does not serve"));
       lookElsewhere();
     }
   }
 
   private void lookElsewhere() {
-    pace.onTrouble(engine.loop().nowNanos());
-    dials.fireBy(pace.nextNanos());
+    dials.fireBy(dialer.nextNanos(lastAttempt));
     for (Endpoint other : engine.nodesInUse()) {
       if (other != this) {
-        new ConnectionCheck(engine, other.current, stalled, () -> {}, h -> onOther(other, h))
+        new ConnectionCheck(engine, other.connection(), stalled, () -> {}, h -> onOther(other, h))
             .start();
       }
     }
@@ -188,91 +232,86 @@ final class Endpoint {
     int number = engine.numberOf(target);
     long untilNanos = engine.loop().nowNanos() + engine.config().policy().distrustNanos();
     engine.leaders().move(engine.numberOf(this), number, untilNanos);
-    List.copyOf(watches).forEach(watch -> watch.moveTo(number));
+    List.copyOf(streams).forEach(stream -> stream.moveTo(number));
     engine.login().onMove(this, target);
   }
 
   private long onDialDue(long now) {
-    boolean wanted = origin == Origin.CONFIGURED && health != Health.SERVING && isInUse();
-    if (!wanted || awaited != null || candidates.size() >= MAX_CANDIDATES) {
+    if (!mayDial() || !isInUse() || (health == Health.SERVING && !wantsAnotherNode)) {
+      wantsAnotherNode = false;
       return SharedTimer.NEVER;
     }
-    if (now - pace.nextNanos() < 0) {
-      return pace.nextNanos() - now;
+    if (now - dialer.nextNanos(lastAttempt) >= 0) {
+      wantsAnotherNode = false;
+      NodeChannel candidate = newConnection();
+      candidates.add(candidate);
+      newestCandidate = candidate;
+      lastAttempt = Dialer.Last.SILENT;
+      new ConnectionCheck(engine, candidate, stalled, () -> {}, h -> onCandidate(candidate, h))
+          .start();
     }
-    pace.onDial(now);
-    NodeChannel candidate = newConnection();
-    candidates.add(candidate);
-    awaited = candidate;
-    new ConnectionCheck(
-            engine,
-            candidate,
-            stalled,
-            () -> stopAwaiting(candidate),
-            result -> onCandidate(candidate, result))
-        .start();
-    return SharedTimer.NEVER;
-  }
-
-  private void stopAwaiting(NodeChannel candidate) {
-    awaited = awaited == candidate ? null : awaited;
-    dials.fireBy(pace.nextNanos());
+    return dialer.nextNanos(lastAttempt) - now;
   }
 
   private void onCandidate(NodeChannel candidate, Health found) {
     if (!candidates.remove(candidate)) {
       return;
     }
-    stopAwaiting(candidate);
-    if (found.compareTo(health) <= 0) {
+    if (found != Health.SILENT) {
+      dialer.backOff();
+      lastAttempt = Dialer.Last.RESPONDED;
+    } else if (candidate == newestCandidate) {
+      lastAttempt = Dialer.Last.FAILED;
+    }
+    dials.fireBy(dialer.nextNanos(lastAttempt));
+    boolean isBetter = found.compareTo(health) > 0;
+    if (!isBetter && found != Health.SERVING) {
       candidate.close();
       return;
     }
     engine.trace(this + ": continuing on a new connection");
-    retire(current);
-    current = candidate;
-    onHealth(found);
-    moveTo(this);
+    replaceCurrent(candidate);
+    if (isBetter) {
+      onHealth(found);
+      moveTo(this);
+    }
   }
 
-  private void retire(NodeChannel connection) {
+  private void replaceCurrent(NodeChannel next) {
+    NodeChannel old = current;
+    current = next;
+    if (old == null) {
+      return;
+    }
+    old.retire();
+    retired.add(old);
     retired.removeIf(NodeChannel::hasEnded);
-    if (retired.size() == MAX_RETIRED) {
+    if (retired.size() > MAX_RETIRED) {
       retired.remove().close();
     }
-    retired.add(connection);
-    connection.retire();
   }
 
   private NodeChannel newConnection() {
-    return new NodeChannel(
-        address,
-        engine.loop(),
-        engine.tls(),
-        engine.tlsServerName(),
-        List.copyOf(dialed),
-        this::onDialed);
-  }
-
-  private void onDialed(InetAddress record) {
-    dialed.remove(record);
-    if (dialed.size() == MAX_REMEMBERED_RECORDS) {
-      dialed.remove(0);
-    }
-    dialed.add(record);
+    return new NodeChannel(address, engine.loop(), engine.tls(), engine.tlsServerName(), dialer);
   }
 
   private void closeCandidates() {
     candidates.forEach(NodeChannel::close);
     candidates.clear();
-    awaited = null;
+  }
+
+  /** See {@link Pipeline#endIfIdle}. */
+  CompletableFuture<Void> endIdlePipeline() {
+    return current == null ? CompletableFuture.completedFuture(null) : current.endIdlePipeline();
   }
 
   void close() {
     closed = true;
     closeCandidates();
     retired.forEach(NodeChannel::close);
-    current.close();
+    if (current != null) {
+      current.close();
+    }
   }
 
   @Override

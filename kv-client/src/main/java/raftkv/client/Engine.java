@@ -301,7 +301,7 @@ final class Engine implements AutoCloseable {
     CompletableFuture<Void> ended =
         CompletableFuture.allOf(
             nodesInUse().stream()
-                .map(node -> node.connection().endIdlePipeline())
+                .map(Endpoint::endIdlePipeline)
                 .toArray(CompletableFuture<?>[]::new));
     Runnable unused = loop.schedule(() -> ended.complete(null), PIPELINE_END_NANOS);
     return ended;

@@ -114,6 +114,18 @@ final class ErrorReader {
       return new ParsedError(other, sighting, details);
     }
 
+    /**
+     * This rejection of a token, for a call that is repeated after a login. Its caller sees it only
+     * if the time runs out first, and must not take that for a permanent error.
+     */
+    ParsedError untilLogin() {
+      String text = "needs a new login: " + failure.text();
+      return new ParsedError(
+          new CopyFailure(KvException.DEADLINE, failure.outcome(), Recovery.LATER, 0, 0, text),
+          sighting,
+          details);
+    }
+
     /** The exception of a call that is not a write. */
     KvException asException() {
       return new KvException(

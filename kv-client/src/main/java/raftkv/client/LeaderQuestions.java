@@ -62,7 +62,7 @@ final class LeaderQuestions {
         connection,
         header -> {
           // A retired connection says nothing about the node that the endpoint reaches now.
-          if (connection == node.connection()) {
+          if (node.isCurrent(connection)) {
             engine.learn(endpoint, header);
           }
           node.onRead(connection, true);

@@ -15,22 +15,20 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelDuplexHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
 import raftkv.client.session.CopyFailure;
 
 /**
- * One connection of an {@link Endpoint}, made at the first call, and again at the first call after
- * it was closed. gRPC sends nothing again by itself: its retries are off, the transparent ones too.
+ * One connection of an {@link Endpoint}, made at the first call. Once it has failed or the node has
+ * announced its end, it is <i>spent</i>, and new calls fail at once. gRPC neither reconnects nor
+ * sends anything again by itself: its retries are off, the transparent ones too.
  */
 final class NodeChannel {
   private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
@@ -50,39 +48,37 @@ final class NodeChannel {
 
   private static final int KEEPALIVE_TIMEOUT_SECONDS = 3;
 
-  /** However many requests are retried, a failed attempt to connect is repeated no sooner. */
-  private static final long RECONNECT_NANOS = 50_000_000L;
-
   private final String name;
   private final ClientLoop loop;
   private final HandshakeMonitor handshakes;
   private final ManagedChannel channel;
   private @Nullable Pipeline pipeline;
   private long receivedBytes;
-  private long reconnectNanos;
+
+  /** Why calls cannot be sent once the connection is spent. */
+  private volatile Status failure = Status.UNAVAILABLE.withDescription("the connection has ended");
 
   /**
    * A connection that is made later.
    *
    * @param tls null for a connection without it
    * @param serverName the name that the node's certificate must have; null for the address's host
-   * @param last the records of the host to try last
-   * @param dialed told of each record that is tried, on the loop
+   * @param dialer has just allowed this attempt
    */
   NodeChannel(
       Address address,
       ClientLoop loop,
       @Nullable ClientTls tls,
       @Nullable String serverName,
-      List<InetAddress> last,
-      Consumer<InetAddress> dialed) {
-    reconnectNanos = loop.nowNanos();
+      Dialer dialer) {
     name = address.toString();
     this.loop = loop;
     this.handshakes = new HandshakeMonitor(tls);
     NettyChannelBuilder builder =
-        NodeResolver.channelTo(
-            new NodeAddress(address.host(), address.port()), last, NettyChannelBuilder::forTarget);
+        NodeResolver.attemptTo(
+            new NodeAddress(address.host(), address.port()),
+            dialer.dial(loop.nowNanos()),
+            NettyChannelBuilder::forTarget);
     if (serverName != null) {
       builder.overrideAuthority(new NodeAddress(serverName, address.port()).toString());
     }
@@ -91,18 +87,32 @@ final class NodeChannel {
             .directExecutor()
             .disableRetry()
             .eventLoopGroup(loop.group())
-            .channelFactory(() -> newSocket(dialed))
+            .channelFactory(() -> newSocket(dialer))
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .build();
+    channel.notifyWhenStateChanged(ConnectivityState.IDLE, this::endIfSpent);
   }
 
-  private Channel newSocket(Consumer<InetAddress> dialed) {
+  private Channel newSocket(Dialer dialer) {
     Channel socket = handshakes.newChannel();
-    socket.pipeline().addFirst(new Traffic(dialed));
+    socket.pipeline().addFirst(new Traffic(dialer));
     return socket;
+  }
+
+  private void endIfSpent() {
+    ConnectivityState state = channel.getState(false);
+    if (state == ConnectivityState.CONNECTING || state == ConnectivityState.READY) {
+      channel.notifyWhenStateChanged(state, this::endIfSpent);
+    } else {
+      channel.shutdown();
+    }
+  }
+
+  boolean isSpent() {
+    return channel.isShutdown();
   }
 
   /** All bytes that have arrived so far. On the loop. */
@@ -139,14 +149,10 @@ final class NodeChannel {
     }
   }
 
-  /** A call that is not started. Shortens gRPC's pause between two attempts to connect. */
+  /** A call that is not started. */
   <Q, A> ClientCall<Q, A> newCall(
       MethodDescriptor<Q, A> method, CallOptions options, ConnectionTracer tracer) {
-    if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE
-        && loop.nowNanos() - reconnectNanos >= 0) {
-      reconnectNanos = loop.nowNanos() + RECONNECT_NANOS;
-      channel.resetConnectBackoff();
-    }
+    tracer.isTooLate = isSpent();
     return channel.newCall(method, options.withStreamTracerFactory(tracer));
   }
 
@@ -156,13 +162,22 @@ final class NodeChannel {
     boolean connected = tracer.reachedConnection();
     TlsDiagnosis found = connected ? null : handshakes.diagnosis();
     if (found == null) {
-      return ErrorReader.read(
-          tracer.withdrawn ? Status.DEADLINE_EXCEEDED : status, trailers, connected);
+      return ErrorReader.read(connected ? status : whyNotSent(status, tracer), trailers, connected);
     }
     return new ErrorReader.ParsedError(
         CopyFailure.notSent("TLS: " + name + ": " + found.text()),
         null,
         Map.of(KvException.TLS_PROBLEM, found.problem().name()));
+  }
+
+  private Status whyNotSent(Status status, ConnectionTracer tracer) {
+    if (tracer.isTooLate) {
+      return failure;
+    }
+    if (status.getCode() == Status.Code.UNAVAILABLE) {
+      failure = status;
+    }
+    return tracer.withdrawn ? Status.DEADLINE_EXCEEDED : status;
   }
 
   /** The requests that share a stream to this node. On the loop. */
@@ -185,16 +200,24 @@ final class NodeChannel {
     channel.notifyWhenStateChanged(ConnectivityState.READY, task);
   }
 
-  /** Takes no more calls, and closes when the open ones have ended. On the loop. */
+  /**
+   * Takes no more calls, and closes when the open ones have ended. Calls that wait for a silent
+   * node's greeting fail as not sent. On the loop.
+   */
   void retire() {
     if (pipeline != null) {
       pipeline.retire();
     }
-    channel.shutdown();
+    if (receivedBytes == 0) {
+      close();
+    } else {
+      channel.shutdown();
+    }
   }
 
+  /** Whether no call can be in flight on this retired connection. */
   boolean hasEnded() {
-    return channel.isTerminated();
+    return receivedBytes == 0 || channel.isTerminated();
   }
 
   void close() {
@@ -208,10 +231,10 @@ final class NodeChannel {
 
   /** Sees where a socket connects to, and how much it receives. */
   private final class Traffic extends ChannelDuplexHandler {
-    private final Consumer<InetAddress> dialed;
+    private final Dialer dialer;
 
-    Traffic(Consumer<InetAddress> dialed) {
-      this.dialed = dialed;
+    Traffic(Dialer dialer) {
+      this.dialer = dialer;
     }
 
     @Override
@@ -220,12 +243,15 @@ final class NodeChannel {
         SocketAddress remote,
         SocketAddress local,
         ChannelPromise promise) {
-      dialed.accept(((InetSocketAddress) remote).getAddress());
+      dialer.onDialed(((InetSocketAddress) remote).getAddress());
       var unused = context.connect(remote, local, promise);
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
+      if (receivedBytes == 0) {
+        dialer.onResponse(((InetSocketAddress) context.channel().remoteAddress()).getAddress());
+      }
       receivedBytes += ((ByteBuf) message).readableBytes();
       context.fireChannelRead(message);
     }
@@ -267,6 +293,7 @@ final class NodeChannel {
     private volatile boolean reachedConnection;
 
     private volatile boolean withdrawn;
+    private volatile boolean isTooLate;
     private final Runnable reached;
 
     ConnectionTracer() {

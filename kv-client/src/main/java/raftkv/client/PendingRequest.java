@@ -2,6 +2,7 @@ package raftkv.client;
 
 import com.google.protobuf.MessageLite;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.Attempts;
 import raftkv.client.session.CopyFailure;
@@ -19,6 +20,9 @@ import raftkv.client.session.Step;
 final class PendingRequest<Q extends MessageLite, A, R> {
   /** Just below the nodes' own limit, so that a message that is too large is refused unsent. */
   private static final int MAX_REQUEST_BYTES = 4 * 1024 * 1024 - 1024;
+
+  /** A node may pass its health checks and still refuse a read that another one would serve. */
+  private static final Set<String> NODE_REFUSALS = Set.of("TOO_STALE", "VALUE_DAMAGED");
 
   private final Engine engine;
   private final CallStyle style;
@@ -255,9 +259,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
 
     /** The retry keeps the write's identity, so it still takes effect at most once. */
     private ErrorReader.ParsedError retryingAfterLogin(ErrorReader.ParsedError error) {
-      return renewals.renewAfter(token, error.failure().reason())
-          ? error.with(error.failure().outcome(), Recovery.LATER)
-          : error;
+      return renewals.renewAfter(token, error.failure().reason()) ? error.untilLogin() : error;
     }
 
     @Override
@@ -330,6 +332,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     int width = (int) Math.min(Integer.MAX_VALUE, error.number("window"));
     if (session != null && width > 0 && failure.reason().equals("SEQ_NUM_AHEAD")) {
       engine.sessions().narrow(width);
+    }
+    if (NODE_REFUSALS.contains(failure.reason()) && copy >= engine.leaders().size()) {
+      engine.node(endpoint).tryAnotherNode();
     }
     tlsError = error.hasTlsProblem() ? error : tlsError;
     Step step = attempts.onFailure(copy, failure, now());

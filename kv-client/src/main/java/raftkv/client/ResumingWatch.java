@@ -6,7 +6,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.CopyFailure;
-import raftkv.client.session.Outcome;
 import raftkv.client.session.Recovery;
 import raftkv.client.session.RetryPolicy;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -32,7 +31,7 @@ import raftkv.proto.kv.v1.WatchResponse;
  * <p>A watch that gets no message at all within the client's timeout fails as well. Owned by the
  * loop. Whoever starts a watch also cancels it when the client closes.
  */
-final class ResumingWatch {
+final class ResumingWatch implements Endpoint.Movable {
   /** Nodes send a message at least every 5 s. */
   static final long SILENCE_NANOS = 15_000_000_000L;
 
@@ -102,7 +101,8 @@ final class ResumingWatch {
   }
 
   /** Replaces the open stream, if there is one, by a stream on that endpoint's connection. */
-  void moveTo(int target) {
+  @Override
+  public void moveTo(int target) {
     if (stream != null) {
       closeStream();
       endpoint = target;
@@ -253,14 +253,14 @@ final class ResumingWatch {
   /**
    * A node that has just started may not have applied the entry that raised the level. So the
    * others are asked too; and a cluster that had the level keeps it. The limit on streams is per
-   * node.
+   * node, and a watch that has begun waits for a node with room.
    */
   private boolean anotherNodeMayAccept(CopyFailure why) {
-    return switch (why.reason()) {
-      case KvException.LEVEL_TOO_LOW -> heard || hasUntriedNodes();
-      case TOO_MANY_STREAMS -> hasUntriedNodes();
-      default -> false;
-    };
+    return dependsOnNode(why) && (heard || hasUntriedNodes());
+  }
+
+  private static boolean dependsOnNode(CopyFailure why) {
+    return why.reason().equals(KvException.LEVEL_TOO_LOW) || why.reason().equals(TOO_MANY_STREAMS);
   }
 
   private boolean hasUntriedNodes() {
@@ -324,8 +324,10 @@ final class ResumingWatch {
     }
 
     private void onError(ErrorReader.ParsedError error) {
-      boolean logsIn = renewals.renewAfter(token, error.failure().reason());
-      onEnd(logsIn ? error.with(Outcome.NOT_APPLIED, Recovery.LATER) : error);
+      if (heard && dependsOnNode(error.failure()) && !hasUntriedNodes() && source.isCurrent(node)) {
+        source.tryAnotherNode();
+      }
+      onEnd(renewals.renewAfter(token, error.failure().reason()) ? error.untilLogin() : error);
     }
 
     private void onLost() {

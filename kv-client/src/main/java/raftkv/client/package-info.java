@@ -11,6 +11,7 @@
  *                              |-- Login           the token; one LoginRound at a time
  *                              |-- SharedTimer     one timer for the deadlines of all requests
  *                              |-- Endpoint        checks its connection, and finds a better one
+ *                              |     |-- Dialer       when and where to connect
  *                              |     '-- NodeChannel  one connection, with its Pipeline
  *                              '-- ErrorReader     turns a gRPC status into a CopyFailure
  *

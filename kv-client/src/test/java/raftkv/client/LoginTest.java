@@ -24,6 +24,7 @@ import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.RequestId;
+import raftkv.client.session.RetryPolicy;
 import raftkv.proto.kv.v1.BackupResponse;
 import raftkv.proto.kv.v1.PutRequest;
 
@@ -104,6 +105,20 @@ class LoginTest {
     assertThat(cluster.node(1).received())
         .map(request -> ((PutRequest) request).getSeqNum())
         .containsExactly(1L, 1L);
+  }
+
+  /** A cache or a lease would give up after UNAUTHENTICATED. */
+  @Test
+  void deadlineBeforeTheNextLoginIsNoPermanentError() {
+    long hour = Duration.ofHours(1).toNanos();
+    RetryPolicy pausesTooLong = new RetryPolicy(hour, hour, hour, hour, 0, 0, 0, 1);
+    cluster.node(1).next(REJECT_TOKEN);
+    KvClient client = connect(cluster.config().withPolicy(pausesTooLong), CallStyle.UNARY);
+
+    KvException late = failureOf(() -> client.get("k"));
+
+    assertThat(late.reason()).isEqualTo(KvException.DEADLINE);
+    assertThat(late.isTransient()).isTrue();
   }
 
   @Test

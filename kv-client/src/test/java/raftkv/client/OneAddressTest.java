@@ -1,9 +1,12 @@
 package raftkv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.grpc.Status.Code;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -13,13 +16,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.client.fake.BusyMachine;
 import raftkv.client.fake.FakeAuth;
 import raftkv.client.fake.FakeCluster;
 import raftkv.client.fake.FakeNode;
+import raftkv.client.fake.FakeWatch;
 import raftkv.client.fake.MuteProxy;
+import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
 import raftkv.client.session.RequestId;
+import raftkv.proto.kv.v1.BackupResponse;
 
 /** The client's only endpoint is a load balancer, whose first connection leads to node 1. */
 @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -139,18 +146,82 @@ class OneAddressTest {
 
   @Tag("long")
   @Test
-  void silentCandidatesAreBoundedAndGivenUp() {
+  void silentCandidatesAreGivenUp() {
     var unused = client.watch(KeyRange.all(), WatchOptions.NOW);
     balancer.muteNewConnections(true);
     cluster.node(1).turnUnready();
 
-    await().until(() -> balancer.accepted() == 2 + Endpoint.MAX_CANDIDATES);
+    await().until(() -> balancer.accepted() >= 14 && balancer.open() <= 7);
+
+    balancer.muteNewConnections(false);
+    await().until(() -> !cluster.node(1).watches().get(0).isOpen() && balancer.open() == 1);
+  }
+
+  @Tag("long")
+  @Test
+  void anOutageCostsOneAttemptASecondHoweverManyWatchesWait() {
+    for (int i = 0; i < 10; i++) {
+      var unused = client.watch(KeyRange.all(), WatchOptions.NOW);
+    }
+    balancer.closeAllConnections(true);
+    await().until(() -> balancer.accepted() >= 11);
+
+    long begin = System.nanoTime();
+    int later = balancer.accepted() + 4;
+    await().until(() -> balancer.accepted() >= later);
+
+    assertThat(Duration.ofNanos(System.nanoTime() - begin)).isGreaterThan(Duration.ofMillis(2_500));
+    balancer.closeAllConnections(false);
+    assertThat(client.put("k", "v").version()).isEqualTo(1);
+  }
+
+  @Test
+  void watchThatMeetsAFullNodeGoesOnAtAnotherAndLeavesTheRest() {
+    var unused = client.watch(KeyRange.all(), WatchOptions.NOW);
+    unused = client.watch(KeyRange.all(), WatchOptions.NOW);
+    var full = Refusal.of(Code.RESOURCE_EXHAUSTED, "TOO_MANY_STREAMS").exception();
 
     await()
-        .atMost(Duration.ofMillis(500))
-        .until(() -> balancer.open() <= 1 + Endpoint.MAX_CANDIDATES);
-    balancer.muteNewConnections(false);
-    await().until(() -> !cluster.node(1).watches().get(0).isOpen());
+        .until(
+            () -> {
+              cluster.node(1).watches().stream()
+                  .skip(1)
+                  .filter(FakeWatch::isOpen)
+                  .forEach(watch -> watch.end(full));
+              return !cluster.node(2).watches().isEmpty();
+            });
+
+    assertThat(cluster.node(1).watches().get(0).isOpen()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"TOO_STALE", "VALUE_DAMAGED"})
+  void readThatOneNodeRefusesIsServedByAnother(String reason) {
+    Treatment refusal = Treatment.refuse(Refusal.of(Code.UNAVAILABLE, reason));
+    cluster.node(1).next(Collections.nCopies(1_000, refusal).toArray(Treatment[]::new));
+
+    assertThat(client.get("k", ReadMode.STALE).by().nodeId()).isEqualTo(2);
+  }
+
+  @Test
+  void backupLeavesAConnectionThatNeverGreets() {
+    balancer.muteNextConnections(3);
+    List<BackupResponse> messages = new CopyOnWriteArrayList<>();
+
+    client.cluster().backup(0, Duration.ofHours(1), messages::add).join();
+
+    assertThat(messages).filteredOn(BackupResponse::hasHeader).hasSize(1);
+  }
+
+  @Tag("long")
+  @Test
+  void backupFromAFrozenNodeFailsOnceAnotherEndpointServes() {
+    balancer.muteNewConnections(true);
+    try (KvClient two = KvClient.connect(balancer.endpoint(), cluster.node(2).endpoint())) {
+      var backup = two.cluster().backup(0, Duration.ofHours(1), message -> {});
+
+      assertThatThrownBy(backup::join).hasMessageContaining("does not serve");
+    }
   }
 
   /** The first copy never leaves the client, so it cannot explain the duplicate. */

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.util.List;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -38,8 +38,7 @@ class PipelineTest {
             loop,
             null,
             null,
-            List.of(),
-            record -> {});
+            new Dialer(new SplittableRandom(1), 0));
     pipeline = new Pipeline(node, loop);
   }
 

@@ -7,17 +7,12 @@ import static raftkv.client.Fixture.refuse;
 
 import io.grpc.Status;
 import io.grpc.Status.Code;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -119,41 +114,6 @@ class RetryTest {
     fixture.cluster().node(1).restart();
 
     assertThat(put.join().version()).isEqualTo(2);
-  }
-
-  /**
-   * gRPC alone would need several minutes for these connections, because its pauses grow to two
-   * minutes.
-   */
-  @Test
-  @Timeout(value = 90, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  @Tag("long")
-  void everyRetryReconnectsWithoutTheBackoffOfGrpc() throws IOException {
-    AtomicInteger connections = new AtomicInteger();
-    try (ServerSocket socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      Thread acceptor = new Thread(() -> closeAll(socket, connections));
-      acceptor.start();
-      KvClient client =
-          fixture.connect(
-              ClientConfig.of(List.of("localhost:" + socket.getLocalPort()))
-                  .withTimeout(Duration.ofMinutes(2)));
-
-      var unanswered = client.async().get("k", ReadMode.LINEARIZABLE);
-
-      await().atMost(Duration.ofMinutes(1)).until(() -> connections.get() > 12);
-      assertThat(unanswered).isNotDone();
-    }
-  }
-
-  private static void closeAll(ServerSocket socket, AtomicInteger connections) {
-    try {
-      while (!socket.isClosed()) {
-        socket.accept().close();
-        connections.incrementAndGet();
-      }
-    } catch (IOException ended) {
-      return;
-    }
   }
 
   @Test

@@ -45,7 +45,7 @@ record RaftKvProperties(
 
   record Config(@DefaultValue("true") boolean refresh) {}
 
-  record Health(@DefaultValue("2s") Duration timeout) {}
+  record Health(@DefaultValue("5s") Duration timeout) {}
 
   static final List<String> NAMES =
       List.of(

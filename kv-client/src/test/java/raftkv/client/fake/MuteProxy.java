@@ -20,7 +20,8 @@ public final class MuteProxy implements AutoCloseable {
   private final ServerSocket server;
   private final List<Link> links = new ArrayList<>();
   private int accepted;
-  private boolean mutesNew;
+  private int mutesLeft;
+  private boolean closesNew;
 
   /** Starts a proxy in front of the nodes. */
   public MuteProxy(FakeNode... nodes) {
@@ -45,7 +46,18 @@ public final class MuteProxy implements AutoCloseable {
 
   /** Sets whether new connections are accepted but lead nowhere, as those of a frozen node do. */
   public synchronized void muteNewConnections(boolean mutes) {
-    mutesNew = mutes;
+    muteNextConnections(mutes ? Integer.MAX_VALUE : 0);
+  }
+
+  /** The same for only so many new connections. */
+  public synchronized void muteNextConnections(int count) {
+    mutesLeft = count;
+  }
+
+  /** Sets whether all connections are closed at once, as by a balancer that finds no node. */
+  public synchronized void closeAllConnections(boolean closes) {
+    closesNew = closes;
+    links.forEach(Link::close);
   }
 
   /** The number of connections that neither end has closed. */
@@ -65,7 +77,11 @@ public final class MuteProxy implements AutoCloseable {
         int target = nodes.get(accepted() % nodes.size()).port();
         Link link = new Link(client, new Socket(InetAddress.getByName("localhost"), target));
         synchronized (this) {
-          link.mute = mutesNew;
+          link.mute = mutesLeft > 0;
+          mutesLeft = Math.max(0, mutesLeft - 1);
+          if (closesNew) {
+            link.close();
+          }
           accepted++;
           links.add(link);
         }
