@@ -21,6 +21,7 @@ RELAXED = 0.9
 HOLDERS, MANY_HOLDERS = 72, 2000
 OTHER_HOLDERS = (1000, 1500, 3000, 4000, 6000)
 SPIKE_BEGIN, SPIKE_END, SPIKE_RUN = 4, 14, 40
+HERD_SECONDS = 90
 
 
 class Trial:
@@ -155,7 +156,7 @@ def herd(trial: Trial, row: str, count: int, arrive: Callable[[], None]) -> None
     crowd = trial.crowd
     crowd.wait_until(4)
     arrive()
-    took = min(seconds_until(lambda: crowd.newcomers() == count, 60), 60)
+    took = min(seconds_until(lambda: crowd.newcomers() == count, HERD_SECONDS), HERD_SECONDS)
     missing = count - crowd.newcomers()
     # A holder notices a loss only after a TTL.
     outcome = trial.end(row, int(crowd.now()) + 7)

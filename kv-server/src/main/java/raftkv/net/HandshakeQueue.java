@@ -3,8 +3,11 @@ package raftkv.net;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import raftkv.net.inbound.ClientLane;
 
 /**
  * The order in which keys are exchanged for incoming connections. What has begun is finished first,
@@ -15,6 +18,9 @@ import org.jspecify.annotations.Nullable;
  * would hold up the other members too, which dial in again when a link is lost.
  */
 final class HandshakeQueue {
+  /** So that newcomers get in, however many clients wait. */
+  private static final long MAX_YIELD_MILLIS = 250;
+
   private final Executor thread;
   private final Deque<Step> begun = new ArrayDeque<>();
   private final Deque<Step> arrived = new ArrayDeque<>();
@@ -64,7 +70,26 @@ final class HandshakeQueue {
     // Nobody waits for the rest of a handshake whose caller has left.
     if (step != null && step.connection().isActive()) {
       step.work().run();
+      yieldToQuietClients(step.connection());
     }
+  }
+
+  /** Under a CPU quota, a herd's handshakes would leave the network threads too little of it. */
+  private void yieldToQuietClients(Channel connection) {
+    if (isEmpty()) {
+      return;
+    }
+    CountDownLatch served = new CountDownLatch(1);
+    ClientLane.afterQuietTurns(connection, served::countDown);
+    try {
+      boolean unused = served.await(MAX_YIELD_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException stopping) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized boolean isEmpty() {
+    return begun.isEmpty() && arrived.isEmpty();
   }
 
   private synchronized @Nullable Step next() {

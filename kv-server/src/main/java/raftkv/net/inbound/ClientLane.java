@@ -24,15 +24,16 @@ import org.jspecify.annotations.Nullable;
  * and between them it reads the members' sockets, and runs its timers and the node's turn. Sockets
  * are read early, and their bytes wait in a {@link ReceiveQueue}, with the time of their arrival.
  *
- * <p>There are five kinds of work. Those that are waiting get equal shares of the time, so none can
+ * <p>There are six kinds of work. Those that are waiting get equal shares of the time, so none can
  * starve another:
  *
  * <pre>
  *   tasks    sending, closing, and batches from the I/O threads    bounded by the open calls
  *   reads    ready HTTP/2 sockets                                  each once; not above the budget
- *   setups   connections whose protocol is not known yet           each once; not above the budget
- *   quiet    turns of connections that have had none for a while   each once
- *   busy     turns of the other connections                        each once
+ *   hellos   new connections, up to their first bytes              each once; not above the budget
+ *   setups   the rest of their handshakes, and their first turns   each once
+ *   quiet    turns for a few bytes, such as a renewal or a ping    each once
+ *   busy     all other turns                                       each once
  * </pre>
  *
  * <p>Owned by its thread, except where a method says otherwise.
@@ -69,13 +70,14 @@ public final class ClientLane implements Executor {
 
   final Share tasks = new Share(() -> true);
   final Share reads = new Share(this::hasMemory);
-  final Share setups = new Share(this::hasMemory);
+  final Share hellos = new Share(this::hasMemory);
+  final Share setups = new Share(this::mayTakeTurns);
   final Share quiet = new Share(this::mayTakeTurns);
   final Share busy = new Share(this::mayTakeTurns);
   final IoEventLoop thread;
   final Ticker clock;
 
-  private final List<Share> shares = List.of(tasks, reads, setups, quiet, busy);
+  private final List<Share> shares = List.of(tasks, reads, hellos, setups, quiet, busy);
   private final long maxBytes;
   private final LongSupplier cpuClock;
   private final Runnable slice = this::runSlice;
@@ -133,6 +135,15 @@ public final class ClientLane implements Executor {
   /** Whether the connection waits for this node, so that its client must not count as slow. */
   public static boolean isWaiting(Channel connection) {
     return connection.eventLoop() instanceof ConnectionLoop own && own.isWaiting();
+  }
+
+  /** Runs a task once the quiet connections that now wait on this one's thread have had a turn. */
+  public static void afterQuietTurns(Channel connection, Runnable task) {
+    if (connection.eventLoop() instanceof ConnectionLoop own) {
+      new OnThread(own.lane.thread).later(() -> own.lane.quiet.add(task));
+    } else {
+      task.run();
+    }
   }
 
   @Override
@@ -215,7 +226,9 @@ public final class ClientLane implements Executor {
    */
   private long sliceNanos(long cpuNanos) {
     int connections =
-        setups.queue.size() + Math.max(reads.queue.size(), quiet.queue.size() + busy.queue.size());
+        hellos.queue.size()
+            + setups.queue.size()
+            + Math.max(reads.queue.size(), quiet.queue.size() + busy.queue.size());
     long othersNanos = hasBacklog ? cpuNanos - endCpuNanos : 0;
     return Math.min(MAX_SLICE_NANOS, Math.max(othersNanos, TURN_NANOS * Math.max(1, connections)));
   }

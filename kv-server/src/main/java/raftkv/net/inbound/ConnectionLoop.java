@@ -29,8 +29,8 @@ import raftkv.raft.Check;
  * events into the thread's {@link ClientLane}. Tasks from other threads bypass that queue.
  */
 final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop {
-  /** A connection is quiet if it has had no turn for this long. */
-  private static final long QUIET_NANOS = 500_000_000;
+  /** HTTP/2's greeting and the first call cost far more than a quiet client's turn. */
+  private static final int SETUP_TURNS = 2;
 
   /** Decides where the connection's work waits. */
   enum Stage {
@@ -49,12 +49,16 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
   /** When the bytes that are being handled had arrived. */
   long arrivalNanos;
 
+  /** Set when a call is refused by its headers. */
+  boolean hasRefused;
+
   private final IoEventLoop thread;
   private final ArrayDeque<Runnable> setup = new ArrayDeque<>(2);
   private Stage stage = Stage.NEW;
   private @Nullable ReceiveQueue received;
   private boolean awaitsSetup;
-  private long lastTurnNanos;
+  private boolean hasRead;
+  private int setupTurnsLeft = SETUP_TURNS;
 
   /** Two for a moment, if gRPC registers the connection again. */
   private int readySockets;
@@ -63,7 +67,6 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
     this.lane = lane;
     this.thread = lane.thread;
     this.arrivalNanos = lane.clock.nanoTime();
-    this.lastTurnNanos = arrivalNanos - QUIET_NANOS;
   }
 
   static void advance(Channel connection, Stage stage) {
@@ -88,6 +91,12 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
         : connection.eventLoop().ticker().nanoTime();
   }
 
+  static void onRefusal(Channel connection) {
+    if (connection.eventLoop() instanceof ConnectionLoop own) {
+      own.hasRefused = true;
+    }
+  }
+
   /** Returns the handler that has to precede gRPC's. */
   ReceiveQueue beginHttp2() {
     advance(Stage.HTTP2);
@@ -103,14 +112,13 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
     return readySockets > 0 || awaitsSetup || (received != null && !received.isEmpty());
   }
 
-  void awaitTurn(Runnable turn) {
-    boolean isQuiet = lane.clock.nanoTime() - lastTurnNanos >= QUIET_NANOS;
-    (isQuiet ? lane.quiet : lane.busy)
-        .add(
-            () -> {
-              lastTurnNanos = lane.clock.nanoTime();
-              turn.run();
-            });
+  /** Where a turn for only a few bytes waits. */
+  ClientLane.Share takeQuietShare() {
+    if (setupTurnsLeft == 0) {
+      return lane.quiet;
+    }
+    setupTurnsLeft--;
+    return lane.setups;
   }
 
   private void onReady(Runnable read) {
@@ -121,7 +129,7 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
     }
     arrivalNanos = lane.clock.nanoTime();
     if (stage == Stage.HTTP1) {
-      awaitTurn(read);
+      lane.busy.add(read);
     } else {
       execute(read);
     }
@@ -137,7 +145,7 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
       setup.add(task);
       if (!awaitsSetup) {
         awaitsSetup = true;
-        lane.setups.add(this::runSetup);
+        (hasRead ? lane.setups : lane.hellos).add(this::runSetup);
       }
     }
   }
@@ -296,6 +304,7 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
       IoEvent event = Check.present(waiting, "a socket is queued with an event");
       waiting = null;
       readySockets--;
+      hasRead = true;
       if (registration.isValid()) {
         socket.handle(registration, event);
       }

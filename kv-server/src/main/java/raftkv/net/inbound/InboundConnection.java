@@ -125,6 +125,7 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     if (refusal == null || !refusal.refuses(headers, queuedNanos)) {
       return false;
     }
+    ConnectionLoop.onRefusal(context.channel());
     var unused =
         handler
             .encoder()

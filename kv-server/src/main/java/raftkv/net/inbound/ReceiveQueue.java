@@ -13,11 +13,20 @@ import java.util.ArrayDeque;
 final class ReceiveQueue extends ChannelDuplexHandler {
   /**
    * A step cannot be interrupted, and its bytes may be part of one value or hundreds of calls. So a
-   * turn begins with a few calls' worth, and doubles that while it has time.
+   * connection begins with a few calls' worth, and doubles that until a turn is too short.
    */
   private static final int FIRST_STEP_BYTES = 512;
 
   private static final int MAX_STEP_BYTES = 8 << 10;
+
+  /** A connection is quiet while no more bytes wait. */
+  private static final int QUIET_BYTES = 1 << 10;
+
+  /**
+   * A served call costs several times its turn later on, and a refused one nothing. So a turn that
+   * refuses calls is this many times as long, or an overload's backlog would outlive its cause.
+   */
+  private static final int REFUSAL_FACTOR = 4;
 
   /** What a buffer is charged besides its capacity. */
   private static final int BUFFER_BYTES = 128;
@@ -27,7 +36,9 @@ final class ReceiveQueue extends ChannelDuplexHandler {
   private final ConnectionLoop connection;
   private final ClientLane lane;
   private final ArrayDeque<Received> queue = new ArrayDeque<>(2);
+  private long waitingBytes;
   private long chargedBytes;
+  private int stepBytes = FIRST_STEP_BYTES;
   private boolean awaitsTurn;
   private boolean isPaused;
 
@@ -49,6 +60,7 @@ final class ReceiveQueue extends ChannelDuplexHandler {
     }
     ByteBuf bytes = queue.isEmpty() ? (ByteBuf) message : trimmed((ByteBuf) message);
     queue.add(new Received(bytes, lane.clock.nanoTime()));
+    waitingBytes += bytes.readableBytes();
     charge(BUFFER_BYTES + bytes.capacity());
     if (connection.isMember()) {
       deliver(context);
@@ -92,23 +104,36 @@ final class ReceiveQueue extends ChannelDuplexHandler {
     }
     if (!awaitsTurn && !queue.isEmpty()) {
       awaitsTurn = true;
-      connection.awaitTurn(
-          () -> {
-            awaitsTurn = false;
-            deliver(context);
-          });
+      boolean isQuiet = waitingBytes <= QUIET_BYTES;
+      (isQuiet ? connection.takeQuietShare() : lane.busy).add(() -> onTurn(context, isQuiet));
+    }
+  }
+
+  private void onTurn(ChannelHandlerContext context, boolean wasQuiet) {
+    awaitsTurn = false;
+    if (wasQuiet && waitingBytes > QUIET_BYTES) {
+      awaitTurn(context);
+    } else {
+      deliver(context);
     }
   }
 
   private void deliver(ChannelHandlerContext context) {
-    long end = lane.clock.nanoTime() + lane.turnNanos();
-    int stepBytes = FIRST_STEP_BYTES;
+    long start = lane.clock.nanoTime();
     boolean hasTime = true;
     while (hasTime && !queue.isEmpty() && context.channel().isActive()) {
-      ByteBuf step = take(stepBytes);
+      ByteBuf step = take();
+      waitingBytes -= step.readableBytes();
       stepBytes = Math.min(stepBytes + step.readableBytes(), MAX_STEP_BYTES);
+      connection.hasRefused = false;
       context.fireChannelRead(step);
-      hasTime = connection.isMember() || (lane.clock.nanoTime() - end < 0 && lane.mayTakeTurns());
+      long turnNanos = lane.turnNanos() * (connection.hasRefused ? REFUSAL_FACTOR : 1);
+      hasTime =
+          connection.isMember()
+              || (lane.clock.nanoTime() - start < turnNanos && lane.mayTakeTurns());
+    }
+    if (!hasTime) {
+      stepBytes = FIRST_STEP_BYTES;
     }
     if (context.channel().isActive()) {
       context.fireChannelReadComplete();
@@ -116,11 +141,11 @@ final class ReceiveQueue extends ChannelDuplexHandler {
     }
   }
 
-  private ByteBuf take(int maxBytes) {
+  private ByteBuf take() {
     Received first = queue.element();
     connection.arrivalNanos = first.arrivalNanos;
-    if (first.bytes.readableBytes() > maxBytes) {
-      return first.bytes.readRetainedSlice(maxBytes);
+    if (first.bytes.readableBytes() > stepBytes) {
+      return first.bytes.readRetainedSlice(stepBytes);
     }
     charge(-BUFFER_BYTES - first.bytes.capacity());
     return queue.remove().bytes;

@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
@@ -123,6 +124,38 @@ class ReceiveQueueTest {
   }
 
   @Test
+  void anEstablishedClientOvertakesTheFirstTurnsOfAHerd() throws IOException {
+    Client old = new Client();
+    for (int turn = 0; turn < 2; turn++) {
+      old.sendAndAwaitRead(1);
+      giveTurns();
+    }
+    isHeld = true;
+    for (int i = 0; i < 7; i++) {
+      new Client().sendAndAwaitRead(1_000);
+    }
+    old.sendAndAwaitRead(1);
+
+    giveTurns();
+
+    assertThat(old.waitsMillis).last().matches(millis -> millis <= 1);
+  }
+
+  @Test
+  void aBacklogOfRefusedCallsIsClearedSoonerThanOneOfServedCalls() throws IOException {
+    Client served = new Client();
+    Client refused = new Client();
+    refused.isRefused = true;
+    served.sendAndAwaitRead(BUDGET / 4);
+    refused.sendAndAwaitRead(BUDGET / 4);
+
+    giveTurns();
+
+    assertThat(Collections.max(refused.waitsMillis))
+        .isLessThan(Collections.max(served.waitsMillis) - 5);
+  }
+
+  @Test
   void aMemberOvertakesNoneOfItsOwnBytesAndThenNeverWaits() throws IOException {
     Client member = new Client();
     member.sendAndAwaitRead(5_000);
@@ -138,7 +171,7 @@ class ReceiveQueueTest {
   void everyKindOfWorkHasItsShareBesideACrowdOfEachOther() {
     isHeld = false;
     List<ClientLane.Share> shares =
-        List.of(lane.tasks, lane.reads, lane.setups, lane.quiet, lane.busy);
+        List.of(lane.tasks, lane.reads, lane.hellos, lane.setups, lane.quiet, lane.busy);
     for (ClientLane.Share crowded : shares) {
       long start = clock.nanoTime();
       List<Long> waitsMillis = new ArrayList<>();
@@ -151,7 +184,7 @@ class ReceiveQueueTest {
 
       runUntil(() -> clock.nanoTime() - start == SECONDS.toNanos(2));
 
-      assertThat(waitsMillis).hasSize(4).allMatch(millis -> millis <= 1);
+      assertThat(waitsMillis).hasSize(5).allMatch(millis -> millis <= 1);
     }
   }
 
@@ -184,6 +217,7 @@ class ReceiveQueueTest {
     final SocketChannel socket = SocketChannel.open(listener.getLocalAddress());
     final Channel channel = new NioSocketChannel(listener.accept());
     final List<Long> waitsMillis = new ArrayList<>();
+    boolean isRefused;
     int readBytes;
     int handledBytes;
     private int sentBytes;
@@ -227,6 +261,9 @@ class ReceiveQueueTest {
       ByteBuf bytes = (ByteBuf) message;
       waitsMillis.add((clock.nanoTime() - ConnectionLoop.arrivalNanos(channel)) / 1_000_000);
       clock.advance(bytes.readableBytes(), MICROSECONDS);
+      if (isRefused) {
+        ConnectionLoop.onRefusal(channel);
+      }
       while (bytes.isReadable() && bytes.readByte() == (byte) (handledBytes % 251)) {
         handledBytes++;
       }
