@@ -206,6 +206,8 @@ public final class LoadRun {
         command == null ? json : json.with("undo", command));
     if (!printer.isJson()) {
       undo.print();
+    } else if (command != null && undo.coversPrefix()) {
+      root.note("the undo also takes back others' writes under the prefix: try --dry-run first");
     }
     if (result.before() > 0 && identity.sessionStart() == null) {
       root.note("without --session-start, no undo is sure to cover the entries stored before");

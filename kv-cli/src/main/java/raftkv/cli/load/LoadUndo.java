@@ -79,12 +79,17 @@ public final class LoadUndo {
     }
     root.terminal().out().flush();
     root.terminal().message("kv-cli: to undo: " + command);
-    if (byFolder.size() > MAX_COMMANDS
-        || byFolder.values().stream().anyMatch(KeyRange.Prefix.class::isInstance)) {
+    if (coversPrefix()) {
       root.terminal()
           .message("  That also takes back others' writes under the prefix: try --dry-run first.");
     }
     root.terminal().err().flush();
+  }
+
+  /** Whether the command also reverts keys that the file does not have. */
+  synchronized boolean coversPrefix() {
+    return byFolder.size() > MAX_COMMANDS
+        || byFolder.values().stream().anyMatch(KeyRange.Prefix.class::isInstance);
   }
 
   private static KeyRange union(KeyRange one, KeyRange other) {

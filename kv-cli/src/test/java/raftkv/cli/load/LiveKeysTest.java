@@ -156,6 +156,8 @@ class LiveKeysTest {
   void undoOfAPrefixWarnsOfOtherKeys() {
     assertThat(call("load -", "warned/a 1\nwarned/b 2\n").err())
         .contains("revert --prefix warned/ ", "others' writes");
+    assertThat(call("load - -o json", "warned/a 3\nwarned/b 4\n").err()).contains("others' writes");
+    assertThat(call("load - -o json", "warned/a 5\n").err()).doesNotContain("others' writes");
   }
 
   @Test
