@@ -37,6 +37,8 @@ import raftkv.cli.undo.RevertCommand;
 
 /** All commands, in the groups and the order of {@code kv-cli --help}. */
 final class Commands {
+  private static final int NAME_WIDTH = 13;
+
   private static final List<Group> GROUPS =
       List.of(
           new Group("Keys")
@@ -139,10 +141,17 @@ final class Commands {
       for (String name : group.commands.keySet()) {
         Command command = create(name).getClass().getAnnotation(Command.class);
         if (!command.hidden()) {
-          text.append(String.format("  %-13s  %s%n", name, command.description()[0]));
+          text.append(row(name, command.description()[0]));
         }
       }
     }
     return text.toString();
+  }
+
+  /** A name that is too long for its column gets a line of its own, as a long option does. */
+  private static String row(String name, String description) {
+    return name.length() > NAME_WIDTH
+        ? String.format("  %s%n", name) + row("", description)
+        : String.format("  %s%s  %s%n", name, " ".repeat(NAME_WIDTH - name.length()), description);
   }
 }

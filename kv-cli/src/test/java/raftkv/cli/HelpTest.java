@@ -67,9 +67,12 @@ class HelpTest {
       assertThat(lines.subList(0, 3))
           .containsExactly("Usage: kv-cli [options] COMMAND [ARGUMENT...]", "", "Keys:");
       assertThat(lines).contains("Monitoring:").allMatch(line -> line.length() < 80);
+      assertThat(lines)
+          .filteredOn(line -> line.startsWith("  ") && line.endsWith("."))
+          .allMatch(line -> line.matches(".{15}  \\S.*"), "has its description in the column");
       assertThat(
               lines.stream()
-                  .filter(line -> line.startsWith("  "))
+                  .filter(line -> line.matches("  \\S.*"))
                   .map(line -> line.split(" +", 3)[1]))
           .containsExactlyElementsOf(
               commands().stream().filter(name -> !name.equals("members")).toList());
