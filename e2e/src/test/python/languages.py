@@ -10,13 +10,14 @@ import contextlib
 import json
 import os
 import random
+import shutil
 import signal
 import socket
 import sys
 import time
 from itertools import pairwise
 from pathlib import Path
-from subprocess import PIPE
+from subprocess import DEVNULL, PIPE
 
 import grpc
 from google.rpc import error_details_pb2
@@ -33,6 +34,9 @@ INCREMENTS = 500
 MAX_PAUSE_SECONDS = 10
 PATIENCE_SECONDS = 60
 CUT_AFTER_BYTES = 1_700_000
+PAST_CLIENTS = 30_000
+# Too few to evict a session that was opened after their common start.
+CLIENTS_AT_ONCE = 500
 
 processes = []
 
@@ -43,6 +47,11 @@ async def start(*command, log, **options):
         process = await asyncio.create_subprocess_exec(*command, **streams | options)
     processes.append(process)
     return process
+
+
+async def succeed(command):
+    process = await start(*command.split(), log="operator", stdin=DEVNULL)
+    assert await process.wait() == 0, f"{command} has failed"
 
 
 async def eventually(what, condition):
@@ -127,9 +136,26 @@ class Cluster:
             self.client_links[node] = await Link(port).listen(f"127.0.0.{node + 1}")
             for source in set(IDS) - {node}:
                 self.peer_links[source, node] = await Link(port).listen("127.0.0.1")
+        await self.start_all()
+
+    async def start_all(self):
         for node in IDS:
             await self.start(node)
         await self.leader()
+
+    async def stop_all(self):
+        for process in self.nodes.values():
+            process.terminate()
+        for process in self.nodes.values():
+            await process.wait()
+
+    async def operate(self, command):
+        """Runs a command of kv-cli as the operator."""
+        certs = "certs/operator-admin"
+        await succeed(
+            f"kv-cli {command} --endpoints localhost:{self.ports[1]} --timeout 1m"
+            f" --tls-cert {certs}/tls.crt --tls-key {certs}/tls.key --tls-ca {certs}/ca.crt"
+        )
 
     async def start(self, node):
         peers = [f"{to}={link.address}" for (of, to), link in self.peer_links.items() if of == node]
@@ -426,6 +452,53 @@ async def check_mirror(cluster, language):
     await mirror.stop()
 
 
+async def age(cluster):
+    """Lets many clients write once, compacts the history, and restarts all nodes."""
+    # The operator's calls go straight to the leader, because forwarding would pass a Link.
+    cluster.usable = [await cluster.leader()]
+    for first in range(0, PAST_CLIENTS, CLIENTS_AT_ONCE):
+        now = (await cluster.put("past", "")).mod_index
+        ids = (f"past-{number}" for number in range(first, first + CLIENTS_AT_ONCE))
+        await asyncio.gather(
+            *(cluster.put("past", "", client_id=id, seq_num=1, session_start=now) for id in ids)
+        )
+    cluster.usable = list(IDS)
+    await cluster.operate("compact --yes")
+    await cluster.stop_all()
+    await cluster.start_all()
+    await expect_expired(cluster, "past-0")
+
+
+async def restore(cluster):
+    await cluster.operate("backup saved")
+    await cluster.stop_all()
+    shutil.rmtree(HOME / "data")
+    command = "kv-server restore saved --members 1,2,3 --cluster restored"
+    await asyncio.gather(*(succeed(f"{command} --id {n} --data-dir data/node{n}") for n in IDS))
+    await cluster.start_all()
+    await expect_expired(cluster, "unused")
+    await cluster.operate("forget-client-ids --yes")
+
+
+async def expect_expired(cluster, client_id):
+    try:
+        await cluster.put("past", "", client_id=client_id, seq_num=1)
+    except grpc.RpcError as error:
+        assert "session" in error.details(), error
+    else:
+        raise AssertionError(f"the cluster accepts the id {client_id}, as a new one would")
+
+
+async def check_both_commands(cluster, language, past):
+    mirror = Mirror(cluster, language)
+    await mirror.start()
+    await mirror.expect_equal(f"after a list on the {past} cluster")
+    example = await cluster.run(language, "count", f"{mirror.prefix}{past}", "3")
+    assert await output_of(example) == (0, "1\n2\n3\n"), f"cannot count on the {past} cluster"
+    await mirror.expect_equal(f"after a count on the {past} cluster")
+    await mirror.stop()
+
+
 def report(line):
     print(line, flush=True)
 
@@ -443,6 +516,10 @@ async def main():
             await check_errors(cluster, language)
             await check_counter(cluster, language)
             await check_mirror(cluster, language)
+        for past, prepare in ("old", age), ("restored", restore):
+            await prepare(cluster)
+            for language in COMMANDS:
+                await check_both_commands(cluster, language, past)
     except BaseException:
         print(f"languages: failed; the logs are in {HOME}", file=sys.stderr)
         raise

@@ -126,6 +126,21 @@ abstract class ExamplesFixture {
     return entry == null ? null : entry.value().toText();
   }
 
+  /** Starts a watch, and waits until it prints a write of the key. */
+  void expectEvent(Block command, String key) throws IOException {
+    Job watch = shell.start(command);
+    watch.awaitOutput("{\"result\":");
+    client().put(key, "watched");
+    watch.awaitOutput("\"value\":\"watched\"");
+    watch.kill();
+  }
+
+  /** Sends the request of grpcurl's watch with curl. */
+  void expectEventWithCurl(Block grpcurl) throws IOException {
+    Block overHttp = grpcurl.with("9001 kv.v1.KvService/Watch", "9001/v1/watch");
+    expectEvent(overHttp.with("$ grpcurl -plaintext", "curl -N"), "job/1");
+  }
+
   /** Compiles a Java example that uses the test's client. */
   Snippet java(Block example) throws IOException, ReflectiveOperationException {
     Snippet snippet = Snippet.compile(addresses.confine(example), directory);

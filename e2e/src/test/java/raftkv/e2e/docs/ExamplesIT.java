@@ -165,20 +165,11 @@ final class ExamplesIT extends ExamplesFixture {
             "\"value\":\"1\"", "\"succeeded\":true", "\"value\":\"Mg==\"", "\"health\":\"true\"");
 
     expectEvent(block("http#streams"), "a");
-    Block grpcurl = block("api#watches").with("9001 kv.v1.KvService/Watch", "9001/v1/watch");
-    expectEvent(grpcurl.with("$ grpcurl -plaintext", "curl -N"), "job/1");
+    expectEventWithCurl(block("api#watches"));
 
     String error =
         shell.run("curl localhost:9001/v1/put -d '{\"key\":\"\",\"value\":\"1\"}' || true");
     assertThat(json(error)).isEqualTo(json(block("http#errors").text()));
-  }
-
-  private void expectEvent(Block command, String key) throws IOException {
-    Job watch = shell.start(command);
-    watch.awaitOutput("{\"result\":");
-    client().put(key, "watched");
-    watch.awaitOutput("\"value\":\"watched\"");
-    watch.kill();
   }
 
   private void stopWhileWatching(List<Job> nodes) throws IOException {

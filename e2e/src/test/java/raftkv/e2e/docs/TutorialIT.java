@@ -55,6 +55,7 @@ final class TutorialIT extends ExamplesFixture {
     if (past != Past.NONE) {
       shell.replay(again("README#raft-kv/2"));
       java(again("README#from-java")).run();
+      expectEventWithCurl(again("api#watches"));
     }
   }
 
