@@ -4,6 +4,8 @@ An application writes one key, watches it, holds a lock, and reads the lock's ke
 run in clients.go or raftkv.bench.clients, which print "done" after each of these commands:
 
   open LIBRARY NAME ENDPOINTS WRITERS    starts an application
+  fetch NAME KEY                         makes the application that was opened last also read this key, over and over
+  follow NAME ENDPOINTS WATCHES          starts one kv-client that only writes a key, and watches it that many times
   pause MILLIS                           sets the time between the calls of each writer and reader
   finish                                 ends the writers and readers
   close                                  closes all clients
@@ -11,6 +13,8 @@ run in clients.go or raftkv.bench.clients, which print "done" after each of thes
 All other lines are reports, "MILLIS NAME WHAT DETAIL". MILLIS is only for the log, because the system clock can jump.
 
   put VALUE, get COUNT           a call succeeded
+  fetched COUNT                  so did a read of `fetch`
+  watch-N VALUE                  a watch of `follow` delivered a value
   event VALUE, observed VALUE    the application's watch, or the second client's, delivered a value
   failed WHY, lost WHY           a call or a watch failed; the library gave up the lock
   took MILLIS HAS_FAILED         a call of the Go client ended
@@ -29,6 +33,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from cluster import SOURCE_TREE, Cluster, R, each, seconds_until
+from hardware import Host
 
 PORT, CLIENT_PORT, PROXY_PORT = 2379, 2479, 9000
 KV_CLIENTS = ("three addresses", "one name", "HAProxy")
@@ -103,9 +108,12 @@ def addresses(cluster: Cluster, first: int) -> list[str]:
 
 
 @contextlib.contextmanager
-def on_spare_host(cluster: Cluster, name: str, *command: object) -> Generator[subprocess.Popen[str]]:
+def on_spare_host(
+    cluster: Cluster, name: str, *command: object, host: Host | None = None
+) -> Generator[subprocess.Popen[str]]:
+    """Runs a command on the given host, or else on the last one."""
     with (cluster.logs / f"{cluster.name}-{name}.log").open("a") as log:
-        words = cluster.nodes[-1].host.within_limits(*command)
+        words = (host or cluster.nodes[-1].host).within_limits(*command)
         with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True) as process:
             try:
                 yield process
@@ -150,12 +158,17 @@ def java_command(main: str, *options: str) -> list[object]:
 
 
 def start_driver(
-    undo: contextlib.ExitStack, cluster: Cluster, reports: dict[str, Reports], name: str, *command: object
+    undo: contextlib.ExitStack,
+    cluster: Cluster,
+    reports: dict[str, Reports],
+    name: str,
+    *command: object,
+    host: Host | None = None,
 ) -> Driver:
     if not GO_CLIENT.is_file() or not (SOURCE_TREE / "bench/target/lib").is_dir():
         raise SystemExit("run `bench/peers.sh go-client` and `mvn -B -DskipTests -Pclients package` first")
     tls = [cluster.certificates / "client-load"] if cluster.certificates else []
-    process = undo.enter_context(on_spare_host(cluster, name, *command, *tls))
+    process = undo.enter_context(on_spare_host(cluster, name, *command, *tls, host=host))
     return Driver(process, reports, cluster.logs / f"{cluster.name}-{name}-reports.log")
 
 

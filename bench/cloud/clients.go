@@ -32,6 +32,7 @@ const (
 var (
 	config      etcd.Config
 	clients     []*etcd.Client
+	lastOpened  *etcd.Client
 	connecting  sync.Mutex
 	loops       sync.WaitGroup
 	finishing   atomic.Bool
@@ -91,6 +92,7 @@ func watch(name, what string, client *etcd.Client, from int64) {
 
 func open(name, endpoints string, writers int) {
 	client := connect(endpoints)
+	lastOpened = client
 	session := must(concurrency.NewSession(client, concurrency.WithTTL(ttlSeconds)))
 	lock := concurrency.NewMutex(session, "lock/"+name)
 	must(0, lock.Lock(client.Ctx()))
@@ -120,10 +122,22 @@ func open(name, endpoints string, writers int) {
 	}
 }
 
+func fetch(name, key string, client *etcd.Client) {
+	repeat(name, func(ctx context.Context) error {
+		response, err := client.Get(ctx, key)
+		if err == nil {
+			report(name, "fetched", response.Count)
+		}
+		return err
+	})
+}
+
 func obey(words []string) {
 	switch words[0] {
 	case "open":
 		open(words[2], words[3], must(strconv.Atoi(words[4])))
+	case "fetch":
+		fetch(words[1], words[2], lastOpened)
 	case "pause":
 		pauseMillis.Store(int64(must(strconv.Atoi(words[1]))))
 	case "finish":

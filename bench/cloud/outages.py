@@ -32,7 +32,8 @@ FAULTS = ("stopped", "killed", "frozen", "machine lost", "cut off", "disk hung",
 # Longer than a lock's TTL.
 FAULT_SECONDS = 12
 PROMISED_SECONDS = 5
-STOPS = 20
+# Twenty stops in the default of three rounds.
+STOPS_PER_ROUND = 20 / 3
 STOP_ROWS = ("client port", "150 ms", "--port", "TLS", "busy machine")
 
 
@@ -71,12 +72,17 @@ class Table:
         return f"{markdown(['', *titles], *rows)}\n\n{legend}"
 
 
-def await_ready(node: Node) -> None:
+def await_ready(node: Node, *options: str) -> None:
     """Restarts the node if it has ended. etcd does that on a full disk."""
     if not node.is_running():
-        node.start(*OPTIONS)
+        node.start(*OPTIONS, *options)
     if seconds_until(node.is_ready, 180) > 180:
         raise RuntimeError(f"node {node.id} of {node.cluster.name} is not ready")
+
+
+def await_health(cluster: Cluster) -> None:
+    if seconds_until(lambda: all(map(Node.is_healthy, cluster.founders)), 60) > 60:
+        raise RuntimeError(f"{cluster.name} does not recover")
 
 
 def fill_volume(node: Node) -> None:
@@ -142,8 +148,7 @@ def inject(fault: str, node: Node, heal: contextlib.ExitStack) -> float:
 def suffer(table: Table, applications: Applications, row: str) -> None:
     cluster, session = applications.cluster, table.session
     role, fault = row.split(": ")
-    if seconds_until(lambda: all(map(Node.is_healthy, cluster.founders)), 60) > 60:
-        raise RuntimeError(f"{cluster.name} does not recover")
+    await_health(cluster)
     applications.open(writers=1)
     node = cluster.leader() if role == "leader" else cluster.follower()
     print(f"{cluster.system.label}: {row}: node {node.id}, at {time.strftime('%T')}", flush=True)
@@ -187,7 +192,7 @@ def stops(session: Session) -> str:
             cluster.set_network(150 if row == "150 ms" else ZONES_MS)
             applications = Applications(undo, cluster, ETCD_CLIENTS)
             applications.open(writers=4, port=PORT if row == "--port" else CLIENT_PORT)
-            for number in range(STOPS):
+            for number in range(round(STOPS_PER_ROUND * session.rounds)):
                 node = cluster.founders[number % len(cluster.founders)]
                 with busy_threads(cluster, 12 if row == "busy machine" else 0):
                     applications.in_burst(partial(node.stop, signal.SIGTERM))

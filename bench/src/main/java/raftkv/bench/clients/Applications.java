@@ -5,6 +5,7 @@ import static raftkv.bench.clients.Commands.report;
 import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,6 +20,7 @@ public final class Applications implements Commands {
   private final List<Store> stores = new ArrayList<>();
   private final List<Thread> loops = new ArrayList<>();
   private final AtomicLong lastValue = new AtomicLong();
+  private @Nullable Store lastOpened;
   private volatile long pauseMillis;
   private volatile boolean isFinishing;
 
@@ -34,6 +36,8 @@ public final class Applications implements Commands {
   public void obey(String[] words) throws Exception {
     switch (words[0]) {
       case "open" -> open(words[1], words[2], words[3], Integer.parseInt(words[4]));
+      case "fetch" -> fetch(words[1], words[2]);
+      case "follow" -> follow(words[1], words[2], Integer.parseInt(words[3]));
       case "pause" -> pauseMillis = Long.parseLong(words[1]);
       case "finish" -> finish();
       case "close" -> {
@@ -46,21 +50,38 @@ public final class Applications implements Commands {
 
   private void open(String library, String name, String endpoints, int writers) throws Exception {
     Store store = connect(library, endpoints);
+    lastOpened = store;
     String lock = store.lock("lock/" + name, () -> report(name, "lost", "the lease ended"));
     long first = store.put(name, "0");
     Consumer<Throwable> onEnd = failure -> report(name, "failed", failure);
     store.watch(name, first, value -> report(name, "event", value), onEnd);
     connect(library, endpoints).watch(name, first, value -> report(name, "observed", value), onEnd);
     repeat(name, "get", () -> store.exists(lock) ? 1 : 0);
-    Callable<Object> put =
-        () -> {
-          String value = Long.toString(lastValue.incrementAndGet());
-          store.put(name, value);
-          return value;
-        };
     for (int i = 0; i < writers; i++) {
-      repeat(name, "put", put);
+      repeat(name, "put", () -> putNext(store, name));
     }
+  }
+
+  private void fetch(String name, String key) {
+    Store store = Objects.requireNonNull(lastOpened);
+    repeat(name, "fetched", () -> store.exists(key) ? 1 : 0);
+  }
+
+  private void follow(String name, String endpoints, int watches) throws Exception {
+    Store store = connect("kv-client", endpoints);
+    long first = store.put(name, "0");
+    for (int i = 0; i < watches; i++) {
+      String what = "watch-" + i;
+      store.watch(
+          name, first, value -> report(name, what, value), end -> report(name, "failed", end));
+    }
+    repeat(name, "put", () -> putNext(store, name));
+  }
+
+  private String putNext(Store store, String key) throws Exception {
+    String value = Long.toString(lastValue.incrementAndGet());
+    store.put(key, value);
+    return value;
   }
 
   private Store connect(String library, String endpoints) throws SSLException {
