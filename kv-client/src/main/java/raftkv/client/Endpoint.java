@@ -61,7 +61,9 @@ final class Endpoint {
   /** The connection whose check is in flight, unless that is a candidate. */
   private @Nullable NodeChannel checked;
 
+  /** Null once it has failed, or has reached a node. */
   private @Nullable NodeChannel newestCandidate;
+
   private Dialer.Last lastAttempt = Dialer.Last.FAILED;
 
   /** A node says that it is ready for 3 s after its last read, so checks now read as well. */
@@ -241,6 +243,7 @@ final class Endpoint {
       wantsAnotherNode = false;
       return SharedTimer.NEVER;
     }
+    backOffIfGreeted();
     if (now - dialer.nextNanos(lastAttempt) >= 0) {
       wantsAnotherNode = false;
       NodeChannel candidate = newConnection();
@@ -253,14 +256,24 @@ final class Endpoint {
     return dialer.nextNanos(lastAttempt) - now;
   }
 
+  /**
+   * A node that has sent its greeting is slow rather than gone, and more connections would hurt.
+   */
+  private void backOffIfGreeted() {
+    if (newestCandidate != null && newestCandidate.receivedBytes() > 0) {
+      newestCandidate = null;
+      lastAttempt = Dialer.Last.RESPONDED;
+      dialer.backOff();
+    }
+  }
+
   private void onCandidate(NodeChannel candidate, Health found) {
     if (!candidates.remove(candidate)) {
       return;
     }
-    if (found != Health.SILENT) {
-      dialer.backOff();
-      lastAttempt = Dialer.Last.RESPONDED;
-    } else if (candidate == newestCandidate) {
+    backOffIfGreeted();
+    if (candidate == newestCandidate) {
+      newestCandidate = null;
       lastAttempt = Dialer.Last.FAILED;
     }
     dials.fireBy(dialer.nextNanos(lastAttempt));
