@@ -11,6 +11,10 @@ from session import Session
 
 PAGE_BYTES = 4096
 
+# An fsync takes far longer than a round trip, so a read that waits for one stands out.
+NEAR_MS = 0.3
+SLOW_FSYNC = GP3._replace(latency_ms=10)
+
 
 def warm_up(cluster: Cluster) -> None:
     """Lets the JIT compiler finish."""
@@ -29,7 +33,7 @@ def succeeded(result: Result) -> Result:
 
 
 def follower(session: Session) -> None:
-    """What two of three clients see, across zones and across regions."""
+    """What two of three clients see, across zones, across regions, and on slow disks."""
     with session.clusters() as clusters:
         for cluster in clusters:
             warm_up(cluster)
@@ -50,6 +54,13 @@ def follower(session: Session) -> None:
         for cluster in session.in_turns(clusters):
             result = succeeded(cluster.follower().load("put", 5, in_flight=1000))
             session.record(cluster, "70 ms: puts/s through a follower, 1,000 in flight", result.per_second)
+        for cluster in session.in_turns(clusters):
+            cluster.set_network(NEAR_MS)
+            cluster.set_speed(SLOW_FSYNC)
+            puts = partial(cluster.leader().load, "put", 4, rate=500)
+            gets, _ = together(partial(cluster.follower().load, "get", 4, rate=200), puts)
+            name = "10 ms per I/O: get on a follower beside 500 puts/s, p99 ms"
+            session.record(cluster, name, succeeded(gets).p99_ms)
 
 
 def zones(session: Session) -> None:

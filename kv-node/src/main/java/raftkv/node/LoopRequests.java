@@ -22,6 +22,7 @@ import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.leases.LeaseRouter;
 import raftkv.node.members.Members;
+import raftkv.node.readiness.Readiness;
 import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.AfterTurn;
@@ -42,12 +43,19 @@ final class LoopRequests implements Requests {
   private final RequestRouters routers;
   private final Snapshots snapshots;
   private final StatusReport report;
+  private final Readiness readiness;
   private final AfterTurn afterTurn;
   private final LeaseRouter leases;
   private final Members members;
 
   LoopRequests(
-      EventLoop loop, Inbox inbox, Handlers handlers, StatusReport report, AfterTurn afterTurn) {
+      EventLoop loop,
+      Inbox inbox,
+      Handlers handlers,
+      StatusReport report,
+      Readiness readiness,
+      AfterTurn afterTurn) {
+    this.readiness = readiness;
     this.loop = loop;
     this.inbox = inbox;
     this.routers = handlers.routers();
@@ -119,6 +127,11 @@ final class LoopRequests implements Requests {
   @Override
   public void onSuspension(Consumer<@Nullable Refusal> listener) {
     members.onSuspension(listener);
+  }
+
+  @Override
+  public void onContact(Consumer<Contact> listener) {
+    loop.execute(() -> readiness.subscribe(listener));
   }
 
   @Override

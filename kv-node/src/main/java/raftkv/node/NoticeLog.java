@@ -56,7 +56,7 @@ final class NoticeLog {
   void start() {
     startedNanos = context.now();
     lastLedNanos = startedNanos;
-    entriesToReplay = Math.max(0, context.replayTarget() - machine.appliedIndex());
+    entriesToReplay = Math.max(0, context.state.replayTarget() - machine.appliedIndex());
     context.deadlines.at(context.now() + REPEAT_NANOS, this::onRepeat);
   }
 
@@ -64,7 +64,7 @@ final class NoticeLog {
     leaders.noticed(notice);
     if (notice instanceof Notice.WaitingForMembers waiting) {
       boolean first = context.missing().isEmpty() && !waiting.missing().isEmpty();
-      context.missing(waiting.missing());
+      context.setMissing(waiting.missing());
       if (first) {
         sayWhatIsMissing();
       }
@@ -107,12 +107,12 @@ final class NoticeLog {
       lastLeader = leader;
       lastLedNanos = context.now();
       quietUntilNanos = Long.MIN_VALUE;
-      context.missing(List.of());
+      context.setMissing(List.of());
     }
-    if (replayedNanos < 0 && machine.appliedIndex() >= context.replayTarget()) {
+    if (replayedNanos < 0 && machine.appliedIndex() >= context.state.replayTarget()) {
       replayedNanos = context.now() - startedNanos;
     }
-    if (!ready && replayedNanos >= 0 && leader != null && context.refusal() == null) {
+    if (!ready && replayedNanos >= 0 && leader != null && context.state.refusal() == null) {
       sayReady(leader);
     }
   }
@@ -141,7 +141,7 @@ final class NoticeLog {
   private void sayWhatIsMissing() {
     if (context.raft.leader() != null
         || context.members().otherVoters().isEmpty()
-        || context.refusal() != null
+        || context.state.refusal() != null
         || context.now() < hopelessUntilNanos) {
       return;
     }

@@ -46,7 +46,7 @@ final class PartialStateMarker {
     }
     isSet = store.isPartial();
     if (isSet) {
-      context.awaitReadIndex();
+      context.state.awaitReadIndex();
     }
   }
 
@@ -59,14 +59,14 @@ final class PartialStateMarker {
 
   /** Called for each write to the log. */
   void onWrite(Write write) {
-    if (awaitsWrite() && write.commitIndex() >= context.replayTarget()) {
+    if (awaitsWrite() && write.commitIndex() >= context.state.replayTarget()) {
       ticket = write.ticket();
     }
   }
 
   /** Called once a turn. */
   void check(long persistedTicket) {
-    if (awaitsWrite() && context.raft.commitIndex() >= context.replayTarget()) {
+    if (awaitsWrite() && context.raft.commitIndex() >= context.state.replayTarget()) {
       // An idle cluster may never cause another write.
       context.raft.writeCommitIndex();
     } else if (isSet && ticket > 0 && persistedTicket >= ticket) {
@@ -81,6 +81,6 @@ final class PartialStateMarker {
   }
 
   private boolean awaitsWrite() {
-    return isSet && ticket == 0 && !context.awaitsReadIndex();
+    return isSet && ticket == 0 && !context.state.awaitsReadIndex();
   }
 }

@@ -139,7 +139,7 @@ public final class RaftRuntime {
     this.afterTurn = new AfterTurn(inbox);
     this.leases = new Leases(context, ports, routers, random);
     this.handlers = new Handlers(routers, snapshots, leases.router, members);
-    this.requests = new LoopRequests(loop, inbox, handlers, statusReport(), afterTurn);
+    this.requests = new LoopRequests(loop, inbox, handlers, statusReport(), readiness, afterTurn);
   }
 
   private StatusReport statusReport() {
@@ -155,7 +155,6 @@ public final class RaftRuntime {
 
   private void begin(@Nullable ClientListener clientPort) {
     context.tick(loop.nowNanos());
-    context.updateAbilities();
     context.lag.start();
     readiness.start(clientPort);
     replicas.start();
@@ -216,7 +215,7 @@ public final class RaftRuntime {
       return;
     }
     afterTurn.turnBegins();
-    if (context.isEnded()) {
+    if (context.state.isEnded()) {
       refuseRequests();
       afterTurn.run();
       return;
@@ -245,7 +244,7 @@ public final class RaftRuntime {
     boolean changesLeft = act();
     long end = loop.nowNanos();
     turnClock.end(end);
-    if (!context.isEnded()) {
+    if (!context.state.isEnded()) {
       goOn(requestsLeft || changesLeft, end);
     }
   }
@@ -298,10 +297,10 @@ public final class RaftRuntime {
     checkParts();
     // Last of the parts: it ends the node if the writes that they have just settled were the last.
     stopping.check();
-    if (context.isEnded()) {
+    if (context.state.isEnded()) {
       endRemainingRequests();
     }
-    boolean changesLeft = !context.isEnded() && routers.changes.check();
+    boolean changesLeft = !context.state.isEnded() && routers.changes.check();
     // Sends the responses that the turn has collected, including those of watches and locks.
     afterTurn.run();
     // Only now may values leave the cache: the watches have read them.
@@ -504,14 +503,14 @@ public final class RaftRuntime {
     }
     ClusterId clusterId = context.raft.view().clusterId();
     if (clusterId != null) {
-      context.clusterId(clusterId);
+      context.setClusterId(clusterId);
       ports.transport().clusterIdKnown(clusterId);
     }
   }
 
   private void apply(List<LogEntry> committed) {
-    context.applyLags(false);
-    if (committed.isEmpty() || context.isApplyPaused()) {
+    context.setApplyLags(false);
+    if (committed.isEmpty() || context.state.isApplyPaused()) {
       raft.deferUnapplied();
       return;
     }
@@ -519,7 +518,7 @@ public final class RaftRuntime {
     long last = 0;
     for (LogEntry entry : committed) {
       if (last > 0 && loop.nowNanos() - startNanos >= MAX_APPLY_NANOS) {
-        context.applyLags(true);
+        context.setApplyLags(true);
         break;
       }
       Bytes answer;

@@ -169,7 +169,7 @@ final class StateLevel {
       term = context.raft.term();
       ledNanos = context.now();
     }
-    context.levelRises(rises());
+    context.setLevelRises(rises());
     if (!mayRise() || !context.raft.isLeader() || context.now() < lookNanos) {
       return;
     }
@@ -231,7 +231,7 @@ final class StateLevel {
       return "";
     }
     int next = machine.level() + 1;
-    if (!context.raft.hasAppliedFirstEntry() || !context.mayGiveResults()) {
+    if (!context.raft.hasAppliedFirstEntry() || !context.state.mayGiveResults()) {
       return "the leader is not ready yet";
     } else if (!raises.isEmpty()) {
       return "the upgrade to level " + highestInLog() + " is not committed yet";

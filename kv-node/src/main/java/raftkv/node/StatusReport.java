@@ -15,6 +15,8 @@ import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.NodeState;
+import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.TextFormat;
 import raftkv.node.turn.TurnClock;
 import raftkv.node.values.Values;
@@ -59,7 +61,7 @@ final class StatusReport {
     NodeView view = context.raft.view();
     long contact = view.leaderContactNanos();
     long age = contact < 0 ? -1 : Math.max(0, nowNanos - contact);
-    Fence fence = context.reportedFence();
+    Fence fence = context.state.reportedFence();
     MemberList list = members.localView(view);
     NodeStatus.Service service = monitors.readiness.status(nowNanos);
     return new NodeStatus(
@@ -96,7 +98,9 @@ final class StatusReport {
         context.clusterId(),
         context.self(),
         context.raft.term(),
-        context.loadsState() ? context.raft.view().appliedIndex() : ports.machine().appliedIndex(),
+        context.state.loadsState()
+            ? context.raft.view().appliedIndex()
+            : ports.machine().appliedIndex(),
         leader,
         context.members().committedIndex(),
         leaderAddress == null ? "" : leaderAddress,
@@ -104,23 +108,14 @@ final class StatusReport {
   }
 
   private Condition condition(NodeView view, long contactAgeNanos, NodeStatus.Service service) {
-    Condition notReady = context.notReady();
-    if (notReady != null) {
-      return notReady;
+    Condition obstacle = context.state.obstacle(Use.STATUS);
+    if (obstacle != null) {
+      return obstacle;
     }
-    if (context.isFenced()) {
-      return new Condition(context.reportedFence() == null ? Kind.COMPARING : Kind.FENCED);
-    }
-    if (context.doubt() != null) {
-      return new Condition(Kind.DIVERGED);
-    }
-    if (context.applyStalls()) {
-      return new Condition(Kind.WAITING_FOR_VALUE);
-    }
-    if (snapshots.missingBytes() > 0 && !context.isShort()) {
+    if (snapshots.missingBytes() > 0 && !context.state.isShort()) {
       return Condition.noSpaceForSnapshot(TextFormat.bytes(snapshots.missingBytes()));
     }
-    if (ports.machine().appliedIndex() < context.replayTarget()) {
+    if (ports.machine().appliedIndex() < context.state.replayTarget()) {
       return new Condition(Kind.RECOVERING);
     }
     boolean inContact = contactAgeNanos >= 0 && contactAgeNanos <= view.longestTimeoutNanos();
@@ -128,7 +123,7 @@ final class StatusReport {
       return conditionInContact(service);
     }
     return context.lag.isCatchingUpAfterStart()
-        ? NodeContext.CATCHING_UP
+        ? NodeState.CATCHING_UP
         : new Condition(view.leader() == null ? Kind.NO_LEADER : Kind.NO_CONTACT);
   }
 
@@ -141,16 +136,16 @@ final class StatusReport {
       return new Condition(Kind.PORT_CLOSED);
     }
     if (context.lag.holdsStaleReads() || context.lag.isBehind(ports.machine().appliedIndex())) {
-      return NodeContext.CATCHING_UP;
+      return NodeState.CATCHING_UP;
     }
-    return new Condition(context.awaitsReadIndex() ? Kind.RECOVERING : Kind.READS_TIME_OUT);
+    return new Condition(context.state.awaitsReadIndex() ? Kind.RECOVERING : Kind.READS_TIME_OUT);
   }
 
   private Condition storageCondition() {
     if (monitors.disk.isLate()) {
       return new Condition(Kind.DISK_HANGS);
     }
-    Shortage shortage = context.shortage();
+    Shortage shortage = context.state.shortage();
     if (shortage != null) {
       return Condition.of(shortage);
     }

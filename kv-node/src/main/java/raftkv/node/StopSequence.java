@@ -52,16 +52,16 @@ final class StopSequence {
 
   /** Begins to stop. A second call only adds its callback. */
   void begin(Runnable stopped) {
-    if (context.isEnded()) {
+    if (context.state.isEnded()) {
       stopped.run();
       return;
     }
     whenStopped.add(stopped);
-    if (context.isDraining()) {
+    if (context.state.isDraining()) {
       return;
     }
     LOG.info("stopping node={} term={}", context.self(), context.raft.term());
-    context.drain();
+    context.state.drain();
     limitNanos = context.now() + ClientListener.DRAIN_NANOS;
     context.deadlines.at(limitNanos, () -> {});
     if (context.raft.isLeader()) {
@@ -78,11 +78,10 @@ final class StopSequence {
   }
 
   private void resign() {
-    if (context.isStopping() || context.isEnded()) {
+    if (context.state.isStopping() || context.state.isEnded()) {
       return;
     }
-    context.stop();
-    context.updateAbilities();
+    context.state.stop();
     if (context.raft.isLeader() && context.members().voters().size() > 1) {
       isHandingOver = true;
       handOverEndsNanos = context.now() + HAND_OVER_NANOS;
@@ -132,7 +131,7 @@ final class StopSequence {
 
   /** Continues with the next step if possible. Called once a turn. */
   void check() {
-    if (!context.isDraining() || context.isEnded()) {
+    if (!context.state.isDraining() || context.state.isEnded()) {
       return;
     }
     if (isHandingOver) {
@@ -162,7 +161,7 @@ final class StopSequence {
   }
 
   private void end() {
-    context.end();
+    context.state.end();
     routers.endAll();
     whenStopped.forEach(Runnable::run);
   }

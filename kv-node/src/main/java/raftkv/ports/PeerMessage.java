@@ -11,8 +11,8 @@ public sealed interface PeerMessage {
   /**
    * A message of the Raft core.
    *
-   * @param isVoterReady on an append or its reply: whether the sender knows a ready voter other
-   *     than the receiver (ADR 118)
+   * @param isVoterReady on an append, its reply, or the reply to a pre-vote: whether the sender
+   *     knows a ready voter other than the receiver (ADR 118)
    */
   record Core(Envelope envelope, boolean isVoterReady) implements PeerMessage {
     public Core(Envelope envelope) {

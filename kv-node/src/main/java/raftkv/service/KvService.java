@@ -258,6 +258,7 @@ public final class KvService {
   private void recheck(
       Permit permit, Refusal.Fate fate, long deadlineNanos, Exchange<?> exchange, Runnable action) {
     catchUp(
+        requests,
         deadlineNanos,
         exchange,
         () -> {
@@ -271,13 +272,19 @@ public final class KvService {
   }
 
   /** Waits briefly for a linearizable state. The request's memory is accounted for meanwhile. */
-  private void catchUp(long deadlineNanos, Exchange<?> exchange, Exchange.Step step) {
+  static void catchUp(
+      Requests requests, long deadlineNanos, Exchange<?> exchange, Exchange.Step step) {
+    tryToCatchUp(requests, deadlineNanos, exchange, outcome -> exchange.proceed(outcome, step));
+  }
+
+  private static void tryToCatchUp(
+      Requests requests, long deadlineNanos, Exchange<?> exchange, Consumer<Outcome<Long>> next) {
     if (exchange.park()) {
       requests.read(
           linearizable(Math.min(deadlineNanos, requests.nowNanos() + CATCH_UP_NANOS)),
           outcome -> {
             exchange.release();
-            exchange.proceed(outcome, step);
+            exchange.run(() -> next.accept(outcome));
           });
     }
   }
@@ -307,6 +314,7 @@ public final class KvService {
     whenReadable(
         request,
         level,
+        permit,
         exchange,
         () -> {
           if (!exchange.permits(permit, machine)) {
@@ -352,7 +360,7 @@ public final class KvService {
     }
     PendingScan<H, A> pending =
         new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, 0);
-    whenReadable(request, level, exchange, pending::tryOnLoop);
+    whenReadable(request, level, permit, exchange, pending::tryOnLoop);
   }
 
   /** As {@link #fetch}, for a transaction that cannot write. */
@@ -377,8 +385,9 @@ public final class KvService {
     // This node may lag, so only a current state can refuse.
     boolean mayBeTooLong = TxnRules.refusalOf(branches, machine.limits()) != null;
     whenReadable(
-        request,
+        mayBeTooLong ? linearizable(request.deadlineNanos()) : request,
         FormatLevel.HISTORY,
+        permit,
         exchange,
         () -> {
           if (mayBeTooLong) {
@@ -391,14 +400,19 @@ public final class KvService {
   /** Runs the action once the state may be read. The responder gets only a refusal or failure. */
   public void whenReadable(
       ReadRequest request, FormatLevel level, Responder<?> responder, Runnable action) {
-    whenReadable(request, level, exchange(responder), action::run);
+    whenReadable(request, level, Permit.PUBLIC, exchange(responder), action::run);
   }
 
   /** The node limits only the number of the reads that wait in it, so large ones are parked. */
   private void whenReadable(
-      ReadRequest request, FormatLevel level, Exchange<?> exchange, Exchange.Step step) {
+      ReadRequest request,
+      FormatLevel level,
+      Permit permit,
+      Exchange<?> exchange,
+      Exchange.Step step) {
     Consumer<Outcome<Long>> next =
-        outcome -> exchange.proceed(outcome, () -> onReadable(request, level, exchange, step));
+        outcome ->
+            exchange.proceed(outcome, () -> onReadable(request, level, permit, exchange, step));
     if (exchange.heapBytes() <= MAX_UNPARKED_BYTES) {
       requests.read(request, next);
     } else if (exchange.park()) {
@@ -406,16 +420,34 @@ public final class KvService {
     }
   }
 
-  /** A restarted node has replayed its log by now, so it needs no quorum for a stale read. */
+  /**
+   * A restarted node has replayed its log by now, so it needs no quorum for a stale read. But a
+   * state that may lag turns a caller away only if no newer one can be had.
+   */
   private void onReadable(
-      ReadRequest request, FormatLevel level, Exchange<?> exchange, Exchange.Step step)
+      ReadRequest request,
+      FormatLevel level,
+      Permit permit,
+      Exchange<?> exchange,
+      Exchange.Step step)
       throws Rejection {
-    if (request.consistency() instanceof Stale
-        && exchange.responder.credentials().needNewerState(machine)) {
-      catchUp(
-          request.deadlineNanos(), exchange, () -> requireLevel(request, level, exchange, step));
+    Credentials caller = exchange.responder.credentials();
+    boolean isStale = request.consistency() instanceof Stale;
+    Exchange.Step next = () -> requireLevel(request, level, exchange, step);
+    if (isStale && caller.needNewerState(machine)) {
+      catchUp(requests, request.deadlineNanos(), exchange, next);
+    } else if (isStale && permit.refusalOf(caller, machine) != null) {
+      tryToCatchUp(
+          requests,
+          request.deadlineNanos(),
+          exchange,
+          outcome -> {
+            if (exchange.permits(permit, machine)) {
+              exchange.proceed(outcome, next);
+            }
+          });
     } else {
-      requireLevel(request, level, exchange, step);
+      next.run();
     }
   }
 
@@ -430,11 +462,12 @@ public final class KvService {
     if (FormatLevel.of(machine.level()).includes(level)) {
       step.run();
     } else if (!(request.consistency() instanceof ReadRequest.Linearizable)) {
-      whenReadable(linearizable(request.deadlineNanos()), level, exchange, step);
+      whenReadable(linearizable(request.deadlineNanos()), level, Permit.PUBLIC, exchange, step);
     } else if (requests.header().levelRises() && nextCheck < request.deadlineNanos()) {
       requests.read(
           new ReadRequest(new Stale(machine.appliedIndex() + 1, 0), nextCheck),
-          appliedOrNot -> exchange.run(() -> whenReadable(request, level, exchange, step)));
+          appliedOrNot ->
+              exchange.run(() -> whenReadable(request, level, Permit.PUBLIC, exchange, step)));
     } else {
       exchange.refuse(Refusal.levelTooLow());
     }

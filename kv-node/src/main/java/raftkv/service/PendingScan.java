@@ -70,9 +70,23 @@ record PendingScan<H, A>(
       }
     } catch (ReadView.TooMuchWork | ValuesNotLoaded notOnLoop) {
       queueForWorker();
+    } catch (Rejection rejection) {
+      reject(rejection);
     } finally {
       scheduler.charge(view.workDone());
     }
+  }
+
+  /** Only a linearizable read proves that an index is in the future, because this node may lag. */
+  void reject(Rejection rejection) throws Rejection {
+    if (rejection.reason() != Rejection.Reason.FUTURE_INDEX
+        || request.consistency() instanceof ReadRequest.Linearizable) {
+      throw rejection;
+    }
+    ReadRequest current = KvService.linearizable(request.deadlineNanos());
+    PendingScan<H, A> next =
+        new PendingScan<>(scheduler, machine, current, permit, exchange, header, scan, attempt);
+    KvService.catchUp(scheduler.requests, request.deadlineNanos(), exchange, next::tryOnLoop);
   }
 
   /** Checked whenever the read takes a new view. Otherwise the read was refused. */

@@ -124,7 +124,12 @@ final class WorkerScan<H, A> {
         read.retry(failure);
         return false;
       };
-    } catch (Rejection | RuntimeException failure) {
+    } catch (Rejection rejection) {
+      return () -> {
+        read.reject(rejection);
+        return false;
+      };
+    } catch (RuntimeException failure) {
       return () -> {
         throw failure;
       };

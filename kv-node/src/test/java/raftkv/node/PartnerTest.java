@@ -1,6 +1,7 @@
 package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 import static raftkv.node.VirtualTime.MILLI;
 
 import java.util.ArrayList;
@@ -9,6 +10,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -20,10 +23,16 @@ import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
+import raftkv.raft.Bytes;
 import raftkv.raft.RaftMessage;
+import raftkv.service.Callbacks;
+import raftkv.service.auth.Permit;
+import raftkv.state.model.AuthChange;
+import raftkv.state.model.AuthCommand;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
+import raftkv.state.model.Rejection;
 import raftkv.state.model.SetLimits;
 
 /** What clients see while a follower has committed more than its leader (ADR 131). */
@@ -100,6 +109,91 @@ class PartnerTest {
     assertThat(read.value()).isEqualTo("old");
   }
 
+  @Test
+  void aReadOnAFollowerDoesNotWaitForTheFsyncOfAnOfferedEntry() {
+    start(FormatLevel.NEWEST);
+    partner.forceNanos = 30 * MILLI;
+    third.forceNanos = 30 * MILLI;
+    for (int i = 0; i < 5; i++) {
+      Answer<Outcome<Written>> write = leader.write("k=" + i);
+      cluster.pass(10);
+      ReadOf read = partner.read("k");
+      cluster.pass(3);
+
+      assertThat(read.isThere()).isTrue();
+      cluster.await(write);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aStaleReadOfARevisionThatOnlyAFollowerHasCommittedIsServed(boolean onWorker) {
+    start(FormatLevel.NEWEST);
+    hideCommits();
+    write(partner, "k=new");
+    long revision = partner.machine.revision();
+
+    Answer<Outcome<Long>> reached = staleScan(Permit.PUBLIC, revision, onWorker);
+    Answer<Outcome<Long>> future = staleScan(Permit.PUBLIC, revision + 1, onWorker);
+    cluster.pass(100);
+    endFaults();
+
+    assertThat(cluster.await(reached)).isEqualTo(Outcome.of(revision));
+    assertThat(cluster.await(future)).matches(it -> it.isRefusedFor(Refusal.Reason.FUTURE_INDEX));
+  }
+
+  @Test
+  void aStaleReadIsNotDeniedForARightThatOnlyAFollowerHasCommitted() {
+    start(FormatLevel.NEWEST);
+    Bytes secret = ValueCluster.key("k".repeat(AuthChange.TOKEN_SECRET_BYTES));
+    cluster.await(leader.submit(new AuthCommand(new AuthChange.AddUser("root", secret))));
+    cluster.await(leader.submit(new AuthCommand(new AuthChange.GrantRole("root", "root"))));
+    cluster.await(leader.submit(new AuthCommand(new AuthChange.Enable(secret))));
+    hideCommits();
+    cluster.await(partner.write("k=new"));
+    long granted = partner.machine.appliedIndex();
+    Permit permit =
+        (caller, machine) -> {
+          if (machine.appliedIndex() < granted) {
+            throw new Rejection(Rejection.Reason.PERMISSION_DENIED, 0);
+          }
+        };
+
+    Answer<Outcome<Long>> read = staleScan(permit, 0, false);
+    cluster.pass(100);
+    assertThat(read.isThere()).isFalse();
+    endFaults();
+
+    assertThat(cluster.await(read)).matches(Outcome::isDone);
+  }
+
+  /** Reads on the leader as etcd's serializable range does. The result is the state's revision. */
+  private Answer<Outcome<Long>> staleScan(Permit permit, long revision, boolean onWorker) {
+    Answer<Outcome<Long>> answer = new Answer<>();
+    Callbacks<Long> responder =
+        new Callbacks<>(
+            seen -> answer.accept(Outcome.of(seen)),
+            refusal -> answer.accept(Outcome.refused(refusal)),
+            failure -> fail(failure));
+    leader
+        .layer()
+        .service()
+        .scan(
+            new ReadRequest(new ReadRequest.Stale(0, 0), cluster.deadline()),
+            FormatLevel.HISTORY,
+            permit,
+            responder,
+            leader.machine::revision,
+            (view, current) -> {
+              if (onWorker) {
+                view.requireCaptured();
+              }
+              view.requireReached(revision);
+              return current;
+            });
+    return answer;
+  }
+
   /** A member could still be rolled back to a release that acknowledges too little. */
   @Test
   void belowLevel6OnlyTheLeaderCommits() {
@@ -164,9 +258,7 @@ class PartnerTest {
     write(partner, "large=");
   }
 
-  /**
-   * A heartbeat is already 1 s old when it reaches the buffer, where it waits for another second.
-   */
+  /** The last read that completed began 2 to 2.5 s ago, although a heartbeat waits in a buffer. */
   @Test
   void aPauseAddsToTheAgeOfAState() {
     start(FormatLevel.NEWEST);
@@ -180,7 +272,7 @@ class PartnerTest {
 
     third.resume();
     ReadOf tooOld = third.read("k", new ReadRequest.Stale(0, 1_500 * MILLI), 10);
-    ReadOf oldEnough = third.read("k", new ReadRequest.Stale(0, 2_500 * MILLI), 10);
+    ReadOf oldEnough = third.read("k", new ReadRequest.Stale(0, 2_600 * MILLI), 10);
 
     assertThat(cluster.await(tooOld)).matches(each -> each.isRefusedFor(Refusal.Reason.TOO_STALE));
     assertThat(cluster.await(oldEnough)).matches(Outcome::isDone);

@@ -156,6 +156,35 @@ class ReadTest {
     assertThat(any.isServed()).isTrue();
   }
 
+  @Test
+  void aSmallBoundIsServedByEveryNodeOfAHealthyCluster() {
+    FixedCluster cluster = FixedCluster.formed(3, 48);
+    cluster.pass(200);
+    for (int i = 0; i < 30; i++) {
+      cluster.await(cluster.leaderNow().write("x=" + i));
+      cluster.pass(20);
+
+      ReadOf read = cluster.node(1 + i % 3).read("x", new Stale(0, MILLI), 1_000);
+
+      cluster.await(read);
+      assertThat(read.value()).isEqualTo("" + i);
+    }
+  }
+
+  @Test
+  void aNodeThatHasBeenCutOffForLongRefusesABoundedReadAtOnce() {
+    FixedCluster cluster = FixedCluster.formed(3, 48);
+    KvNode follower = cluster.otherThan(cluster.leaderNow());
+    cluster.pass(200);
+    cluster.cutOff(follower);
+    cluster.pass(1_500);
+
+    ReadOf read = follower.read("x", new Stale(0, 200 * MILLI), 9_000);
+    cluster.pass(1);
+
+    assertThat(read.get()).matches(outcome -> outcome.isRefusedFor(Reason.TOO_STALE));
+  }
+
   /**
    * A process can be paused during a turn, so the time of the turn's beginning is not the present
    * time.

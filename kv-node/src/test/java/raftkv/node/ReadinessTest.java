@@ -3,13 +3,18 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.boot.Platform.Job;
 import raftkv.node.contract.MemberRequest;
+import raftkv.node.contract.Requests.Contact;
 import raftkv.node.contract.WriteRequest;
+import raftkv.node.turn.NodeConfig;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
@@ -33,6 +38,36 @@ final class ReadinessTest extends MemberCluster {
   private void formReady() {
     form(3);
     eventually(() -> running().allMatch(node -> node.status().isReady()));
+  }
+
+  /** With the default election timeouts, or with etcd's of 1 to 2 s. */
+  private void formReady(boolean likeEtcd) {
+    long milli = VirtualTime.MILLI;
+    if (likeEtcd) {
+      tuning =
+          config ->
+              NodeConfig.of(config.raft().withTimes(1_000 * milli, 2_000 * milli, 100 * milli));
+    }
+    formReady();
+  }
+
+  /** Collects the node's reports that it has no contact, until one says that it has. */
+  private List<Contact> lossesOf(KvNode node) {
+    List<Contact> losses = new ArrayList<>();
+    node.requests()
+        .onContact(
+            contact -> {
+              if (contact == Contact.PRESENT) {
+                losses.clear();
+              } else {
+                losses.add(contact);
+              }
+            });
+    return losses;
+  }
+
+  private int followerId() {
+    return 1 + leader().id.value() % 3;
   }
 
   private boolean isOpen(int id) {
@@ -204,13 +239,94 @@ final class ReadinessTest extends MemberCluster {
     assertThat(millisUntil(() -> isOpen(3))).isLessThan(3_000);
   }
 
+  /** Go's client renews a lease of 10 s every 3.3 s, and needs about a second to change nodes. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNodeThatIsCutOffLosesContactInTimeForALeaseOfTenSeconds(boolean likeEtcd) {
+    formReady(likeEtcd);
+    KvNode follower = node(followerId());
+    List<Contact> losses = lossesOf(follower);
+    cutOff(follower);
+
+    assertThat(millisUntil(() -> losses.contains(Contact.LOST))).isBetween(3_990L, 4_600L);
+
+    network.heal();
+    assertThat(millisUntil(losses::isEmpty)).isLessThan(1_000);
+  }
+
+  @Test
+  void withTheOptionAndEtcdsTimeoutsThePortClosesInTimeForALeaseOfTenSeconds() {
+    shedsWithoutLeader = true;
+    formReady(true);
+    int follower = followerId();
+    cutOff(node(follower));
+
+    assertThat(millisUntil(() -> !isOpen(follower))).isBetween(4_000L, 5_200L);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anElectionAndAPauseLoseNoContact(boolean likeEtcd) {
+    formReady(likeEtcd);
+    KvNode follower = node(followerId());
+    List<Contact> reports = new ArrayList<>();
+    follower.requests().onContact(reports::add);
+
+    follower.pause();
+    pass(10_000);
+    follower.resume();
+    pass(3_000);
+    KvNode leader = leader();
+    cutOff(leader);
+    pass(10_000);
+
+    assertThat(reports).containsExactly(Contact.PRESENT);
+  }
+
+  @Test
+  void aNodeThatStartsHasContactWhileItHearsALeader() {
+    formReady();
+    node(3).kill();
+    network.loses = (from, message) -> carriesEntries(message, id(3));
+    await(leader().write("x=1"));
+    node(3).start();
+    pass(100);
+    List<Contact> losses = lossesOf(node(3));
+
+    pass(10_000);
+    assertThat(node(3).status().isReady()).isFalse();
+    assertThat(losses).isEmpty();
+
+    cutOff(node(3));
+    pass(5_100);
+    assertThat(losses).containsExactly(Contact.NEVER_MADE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFollowerThatReachesOnlyTheOtherFollowerClosesBeforeItLosesContact(boolean likeEtcd) {
+    formReady(likeEtcd);
+    int follower = followerId();
+    List<Contact> losses = lossesOf(node(follower));
+    network.cut(leader().id.value(), follower);
+
+    assertThat(millisUntil(() -> !isOpen(follower))).isBetween(3_500L, 4_600L);
+    assertThat(losses).isEmpty();
+
+    pass(15_000);
+    assertThat(isOpen(follower)).isFalse();
+    assertThat(closings()).isOne();
+  }
+
   @Test
   void aRemovedNodeClosesForGood() {
     formReady();
+    List<Contact> losses = lossesOf(node(3));
     change(node(1), new MemberRequest.Remove(id(3)));
 
     assertThat(millisUntil(() -> !isOpen(3))).isLessThan(2_000);
     assertThat(millisUntil(() -> isOpen(3))).isEqualTo(60_000);
+    assertThat(losses).as("its handlers refuse calls").isEmpty();
   }
 
   @Test

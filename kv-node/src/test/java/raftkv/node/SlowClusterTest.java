@@ -9,6 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
@@ -115,26 +117,26 @@ class SlowClusterTest {
   }
 
   @Test
-  void theStalenessOfAFollowerIncludesTheDelayOfItsLink() {
+  void aBoundedReadMissesNoOlderWriteAfterTheDelayOfItsLinkHasJumped() {
     FixedCluster cluster = formed(1, 2, 1);
     KvNode follower = cluster.otherThan(cluster.leaderNow());
     Transport.Receiver receiver = cluster.network.at(MemoryHost.addressOf(follower.id)).receiver();
-    long[] delayNanos = {0};
     cluster.network.loses =
         (from, message) -> {
           if (!(message instanceof PeerMessage.Core core
               && core.envelope().to().equals(follower.id))) {
             return false;
           }
-          delayNanos[0] += 20 * MILLI;
-          cluster.time.after(delayNanos[0], () -> receiver.received(from, message, 100));
+          cluster.time.after(1_500 * MILLI, () -> receiver.received(from, message, 100));
           return true;
         };
+    cluster.pass(200);
+    cluster.await(cluster.leaderNow().write("k=new"));
+    cluster.pass(1_400);
 
-    cluster.pass(4_000);
+    ReadOf read = follower.read("k", new ReadRequest.Stale(0, 300 * MILLI), 1_000);
 
-    long staleNanos = cluster.time.nowNanos() - follower.status().raft().freshAsOfNanos();
-    assertThat(staleNanos / MILLI).isGreaterThan(700);
+    assertThat(cluster.await(read)).matches(each -> each.isRefusedFor(Refusal.Reason.TOO_STALE));
   }
 
   @Test

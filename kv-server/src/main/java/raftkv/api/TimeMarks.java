@@ -37,7 +37,6 @@ public final class TimeMarks {
   private final ArrayDeque<Mark> marks = new ArrayDeque<>();
   private final Store store;
   private final LongSupplier wallMillis;
-  private final long maxStalenessNanos;
 
   /** The wall clock minus the monotonic clock at the last sample. */
   private @Nullable Long clockOffsetMillis;
@@ -64,15 +63,10 @@ public final class TimeMarks {
     void clear();
   }
 
-  /**
-   * Continues the saved marks, which are in order of time.
-   *
-   * @param heartbeatNanos a follower learns this often that it is caught up
-   */
-  public TimeMarks(List<Mark> saved, Store store, LongSupplier wallMillis, long heartbeatNanos) {
+  /** Continues the saved marks, which are in order of time. */
+  public TimeMarks(List<Mark> saved, Store store, LongSupplier wallMillis) {
     this.store = store;
     this.wallMillis = wallMillis;
-    this.maxStalenessNanos = INTERVAL_NANOS + heartbeatNanos;
     saved.stream().filter(this::follows).forEachOrdered(this::remember);
   }
 
@@ -95,7 +89,7 @@ public final class TimeMarks {
 
   /** Passes on a mark for the present, or null if this node cannot vouch for one. */
   private void sample(Requests requests, Consumer<@Nullable Mark> result) {
-    ReadRequest.Stale caughtUp = new ReadRequest.Stale(0, maxStalenessNanos);
+    ReadRequest.Stale caughtUp = new ReadRequest.Stale(0, INTERVAL_NANOS);
     requests.read(
         new ReadRequest(caughtUp, requests.nowNanos() + INTERVAL_NANOS / 2),
         applied -> {

@@ -160,11 +160,7 @@ public final class Server {
       ServerConfig config, DataDirectory directory, ThreadWorker worker) {
     TimeMarkFile file =
         new TimeMarkFile(config.dataDirectory(), TimeMarks.CAPACITY, worker, LOG::warn);
-    return new TimeMarks(
-        file.load(directory.clusterId()),
-        file,
-        MachineClock::wallMillis,
-        TimeUnit.MILLISECONDS.toNanos(config.times().heartbeatMs()));
+    return new TimeMarks(file.load(directory.clusterId()), file, MachineClock::wallMillis);
   }
 
   private static void warnIfOpen(ServerConfig config) {

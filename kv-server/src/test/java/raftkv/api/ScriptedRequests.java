@@ -49,6 +49,8 @@ final class ScriptedRequests implements Requests {
   /** If set, the header cannot be made: a fault in each answer. */
   boolean faulty;
 
+  private final List<Consumer<Contact>> contactListeners = new ArrayList<>();
+
   /** The leader that the header names. */
   @Nullable NodeId leader = new NodeId(3);
 
@@ -159,6 +161,15 @@ final class ScriptedRequests implements Requests {
   @Override
   public void onSuspension(Consumer<@Nullable Refusal> listener) {
     suspensionListeners.add(listener);
+  }
+
+  @Override
+  public void onContact(Consumer<Contact> listener) {
+    contactListeners.add(listener);
+  }
+
+  void loseContact() {
+    contactListeners.forEach(listener -> listener.accept(Contact.LOST));
   }
 
   /** Reports that the node was removed or, with null, that it serves again. */

@@ -67,7 +67,7 @@ final class ServiceFixture implements AutoCloseable {
   final TestLoop loop = new TestLoop();
   final KvStateMachine machine = new KvStateMachine();
   final OutboundBudget budget;
-  final TimeMarks timeMarks = new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000, 0);
+  final TimeMarks timeMarks = new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000);
   private final Map<String, Function<Refusal, StatusRuntimeException>> wordings = new HashMap<>();
   final OpenStreams streams = new OpenStreams(loop, wordings);
   final Errors errors;

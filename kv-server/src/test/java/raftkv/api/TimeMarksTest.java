@@ -40,7 +40,7 @@ class TimeMarksTest {
 
   private void start(long index) {
     requests.readAnswer = Outcome.of(index);
-    marks = new TimeMarks(List.copyOf(saved), store, () -> millis, 50_000_000);
+    marks = new TimeMarks(List.copyOf(saved), store, () -> millis);
     marks.follow(loop, requests);
   }
 
@@ -81,7 +81,7 @@ class TimeMarksTest {
   @Test
   void aNodeThatIsNotCaughtUpTakesNoMarks() {
     start(7);
-    assertThat(requests.read.consistency()).isEqualTo(new ReadRequest.Stale(0, 1_050_000_000));
+    assertThat(requests.read.consistency()).isEqualTo(new ReadRequest.Stale(0, 1_000_000_000));
 
     pass(60, Outcome.refused(Refusal.tooStale(-1)));
     assertThat(read(0).marks()).containsExactly(new Mark(7, 100_000));

@@ -124,9 +124,8 @@ class WatchStreamTest {
     service.requests.leader = null;
     service.loop.runTimers();
     assertThat(strict.status).as("during an election").isNull();
-    for (int check = 0; check < 12; check++) {
-      service.loop.runTimers();
-    }
+    service.requests.loseContact();
+    service.loop.runTimers();
 
     for (Client refused : List.of(strict, new Client(request, 1_000, headers))) {
       assertThat(refused.end().code()).isEqualTo(Status.Code.UNAVAILABLE);

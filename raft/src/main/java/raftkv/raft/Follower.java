@@ -90,10 +90,6 @@ final class Follower extends Role {
     return freshness.asOfNanos();
   }
 
-  long freshnessAgeNanos() {
-    return freshness.ageNanos();
-  }
-
   @Override
   long awaitedLatenessNanos() {
     return leaderLatenessNanos;

@@ -177,10 +177,14 @@ final class Followers {
     return progress == null ? node.abilities().mayLead() : progress.mayLead();
   }
 
-  /** Whether no voter responds that cannot be relied on for the next entry. */
-  boolean canAllRespondingVotersStore() {
+  /**
+   * Whether every voter that responds could store the next entry soon: it reports no fault, and has
+   * been sent all that is committed.
+   */
+  boolean doRespondingVotersKeepUp() {
     for (Progress progress : voters) {
-      if (!progress.mayLead() && responds(progress)) {
+      boolean keepsUp = progress.mayLead() && progress.nextIndex() > node.commitIndex();
+      if (!keepsUp && responds(progress)) {
         return false;
       }
     }

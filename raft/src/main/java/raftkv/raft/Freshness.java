@@ -3,9 +3,9 @@ package raftkv.raft;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time up to which a node's applied state contains everything that was committed (safety rule
- * 2.4). On a follower, a heartbeat whose leaderCommit is applied proves this for the moment at
- * which its leader was last known to lead. A leader uses its own last contact with a majority.
+ * Estimates the time up to which a follower's applied state contains everything that was committed,
+ * from the newest heartbeat whose leaderCommit is applied. That shows whether a node keeps up, even
+ * while it may not read. It is no bound, because the heartbeat may have been delayed on its way.
  *
  * <p>The oldest heartbeat that is not applied yet is kept, so that a steady stream of newer ones
  * cannot starve it.
@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 final class Freshness {
   private static final long UNKNOWN = -1;
 
-  private record Heartbeat(long leaderCommit, long vouchedNanos, long ageNanos) {}
+  private record Heartbeat(long leaderCommit, long vouchedNanos) {}
 
   private final RaftLog log;
   private final long term;
-  private Heartbeat newest = new Heartbeat(0, UNKNOWN, 0);
+  private Heartbeat newest = new Heartbeat(0, UNKNOWN);
   private @Nullable Heartbeat waiting;
 
   /** Begins without knowledge, with the leader of that term. */
@@ -34,14 +34,9 @@ final class Freshness {
     return newest.vouchedNanos();
   }
 
-  /** How long after {@link #asOfNanos} the heartbeat that proves it was read. */
-  long ageNanos() {
-    return newest.ageNanos();
-  }
-
   /** Records a commit index that was complete that long before it was read. */
   void onHeartbeat(long leaderCommit, long readNanos, long ageNanos) {
-    Heartbeat heartbeat = new Heartbeat(leaderCommit, readNanos - ageNanos, ageNanos);
+    Heartbeat heartbeat = new Heartbeat(leaderCommit, readNanos - ageNanos);
     if (leaderCommit <= log.appliedIndex()) {
       take(heartbeat);
     } else if (waiting == null) {

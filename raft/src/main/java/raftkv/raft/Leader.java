@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * before this node does: see {@link Offers}.
  *
  * <p>A follower is silent from the arrival of its last answer, however long that took, so distance
- * and queues are not silence (ADR 112). Only freshness is dated by when a round was sent.
+ * and queues are not silence (ADR 112). Only the age in its appends, and the delay by offers, count
+ * from when a round was sent.
  *
  * <pre>
  *   no majority has answered for        this leader
@@ -83,7 +84,6 @@ final class Leader extends Role {
   private boolean heartbeatDue = true;
   private boolean announcementDue;
   private @Nullable Transfer transfer;
-  private Freshness freshness;
 
   /** The entry whose commit is being timed, or 0, and when it was sent. */
   private long timedIndex;
@@ -104,7 +104,6 @@ final class Leader extends Role {
     this.heartbeatNanos = sinceNanos + node.config().elections().heartbeatNanos();
     this.followers = new Followers(node);
     this.admissionRules = new AdmissionRules(node, this, followers);
-    this.freshness = new Freshness(node.log(), node.term());
   }
 
   @Override
@@ -212,23 +211,6 @@ final class Leader extends Role {
   /** When the newest confirmed round was sent. The commit index is complete as of then. */
   private long confirmedNanos() {
     return Math.min(quorumContactNanos(), offers.coveredNanos());
-  }
-
-  /**
-   * The time up to which the applied state contains everything that was committed, or -1. A leader
-   * does not know what its predecessors committed until the first entry of its own term is
-   * committed. While committed entries wait to be applied, the time lies in the past: a follower
-   * may already have shown their effect.
-   */
-  long freshAsOfNanos() {
-    RaftLog log = node.log();
-    boolean hasCaughtUp = log.appliedIndex() >= Math.max(firstIndex, log.commitIndex());
-    return hasCaughtUp ? confirmedNanos() : freshness.asOfNanos();
-  }
-
-  /** The state machine was replaced by an older state, so its freshness is unknown again. */
-  void onStateReplaced() {
-    freshness = new Freshness(node.log(), node.term());
   }
 
   /**
@@ -425,23 +407,22 @@ final class Leader extends Role {
   /**
    * A partner's question needs no round. It shows that the partner was in this term after its reads
    * began, and so was this node, which makes a majority (safety rule 2.7). But an index that is
-   * only offered may never commit, so then a later round gives a second answer (safety rule 2.9).
+   * only offered may never commit, so then the next round races it (safety rule 2.9).
    */
   @Override
   void onReadIndex(NodeId from, RaftMessage.ReadIndex message) {
     Progress progress = followers.of(from);
     ReadQueue.Read read = new ReadQueue.Read(from, message.question());
+    boolean needsRound = true;
     if (progress != null && followers.isPartner(progress, message.identity())) {
       long index = readIndex();
-      boolean isProvisional = index > knownIndex();
+      needsRound = index > knownIndex();
       answers.add(
-          new ReadAnswer(from, new RaftMessage.ReadIndexReply(read.id(), index, isProvisional)));
-      if (isProvisional) {
-        reads.defer(read);
-      }
+          new ReadAnswer(from, new RaftMessage.ReadIndexReply(read.id(), index, needsRound)));
       // The reads wait until the asker has committed that index.
       announcementDue |= lacksNews(progress);
-    } else if (reads.hasRoom()) {
+    }
+    if (needsRound && reads.hasRoom()) {
       reads.add(read);
     }
   }
@@ -502,8 +483,7 @@ final class Leader extends Role {
 
   @Override
   void onApplied() {
-    freshness.onApplied();
-    freshness.onHeartbeat(node.log().commitIndex(), confirmedNanos(), 0);
+    // A leader decides nothing by what is applied.
   }
 
   @Override
@@ -565,7 +545,7 @@ final class Leader extends Role {
             && followers.isPartner(progress, progress.identity())
             && followers.responds(progress)
             && !progress.isLinkLost
-            && followers.canAllRespondingVotersStore();
+            && followers.doRespondingVotersKeepUp();
     return mayOffer ? index : 0;
   }
 
@@ -637,9 +617,6 @@ final class Leader extends Role {
     long age = node.now() - quorumContactNanos();
     Round round = new Round(number, age, heartbeatDue || reads.wantsRound());
     heartbeatDue = false;
-    if (round.answerWanted()) {
-      reads.addDeferred();
-    }
     boolean sent = false;
     for (Progress progress : followers.all()) {
       transferSnapshot(progress);
@@ -719,10 +696,11 @@ final class Leader extends Role {
   }
 
   /**
-   * The age from which a follower dates its state. It includes that follower's own round trip,
-   * because the append may wait in a queue. A silent peer gets the majority's age, which it needs
-   * if it is restoring its log. While an offer is open, the commit index is out of date even as it
-   * leaves, and that time comes on top (safety rule 2.4).
+   * The age from which a follower estimates its {@link Freshness}. Releases up to 1.5.0 bound stale
+   * reads by it. It includes that follower's own round trip, because the append may wait in a
+   * queue. A silent peer gets the majority's age, which it needs if it is restoring its log. While
+   * an offer is open, the commit index is out of date even as it leaves, and that time comes on
+   * top.
    */
   private long contactAgeNanos(Progress progress, Round round) {
     long ownAge = node.now() - Math.max(sinceNanos, progress.contactNanos());

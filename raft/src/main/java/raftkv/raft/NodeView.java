@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param handingOver whether leadership is being transferred and proposals are refused
  * @param leaderContactNanos on a follower, the time of the last message from its leader; on a
  *     leader, when the answers of a majority last arrived; -1 if never
- * @param freshAsOfNanos a time (clock of {@link RaftNode#tick}) up to which the applied state
- *     contains everything that was committed; -1 if unknown (safety rule 2.4)
+ * @param freshAsOfNanos on a follower, an estimate of the time up to which the applied state is
+ *     complete; else, or if unknown, -1. It misses sudden delays, so no read may rely on it
  * @param latenessNanos how late this node's loop runs; 0 if on time
  * @param longestTimeoutNanos how long this node waits for a silent node at most: the longest
  *     election timeout, with the extra time for loops that run late
@@ -102,7 +102,6 @@ public record NodeView(
     long freshAsOf = NEVER;
     if (leader != null) {
       contact = leader.quorumHeardNanos();
-      freshAsOf = leader.freshAsOfNanos();
     } else if (role instanceof Follower follower) {
       contact = follower.leaderContactNanos();
       freshAsOf = follower.freshAsOfNanos();

@@ -516,14 +516,6 @@ public final class RaftNode {
     return Math.max(QUORUM_TIMEOUT_NANOS, patientTimeoutNanos());
   }
 
-  /**
-   * How long after {@link NodeView#freshAsOfNanos} this node read the append that proves it. 0 on a
-   * leader. A caller that was paused needs it, because the append may have waited in a buffer.
-   */
-  public long freshnessAgeNanos() {
-    return role instanceof Follower follower ? follower.freshnessAgeNanos() : 0;
-  }
-
   /** Returns a copy of this node's state, for status. */
   public NodeView view() {
     return NodeView.of(this);

@@ -3,8 +3,6 @@ package raftkv.raft;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * A leader's rounds of appends, and the reads that wait until a round confirms their read index
@@ -26,9 +24,6 @@ final class ReadQueue {
   private List<Read> next = new ArrayList<>();
   private final ArrayDeque<Round> waiting = new ArrayDeque<>();
 
-  /** Each follower's newest question that has a provisional answer. It stands for all earlier. */
-  private final SortedMap<NodeId, Read> deferred = new TreeMap<>();
-
   /** When each recent round was sent, at its number modulo the size. */
   private final long[] sentNanos = new long[REMEMBERED_ROUNDS];
 
@@ -45,19 +40,6 @@ final class ReadQueue {
    */
   boolean hasRoom() {
     return waiting.size() < REMEMBERED_ROUNDS;
-  }
-
-  /** Keeps a question for a later round, without asking for one (safety rule 2.9). */
-  void defer(Read read) {
-    deferred.put(read.asker(), read);
-  }
-
-  /** Adds the deferred questions to the next round. */
-  void addDeferred() {
-    if (hasRoom()) {
-      next.addAll(deferred.values());
-      deferred.clear();
-    }
   }
 
   boolean wantsRound() {
@@ -112,9 +94,7 @@ final class ReadQueue {
     for (Round round : waiting) {
       all.addAll(round.reads());
     }
-    all.addAll(deferred.values());
     all.addAll(next);
-    deferred.clear();
     waiting.clear();
     next = new ArrayList<>();
     return all;

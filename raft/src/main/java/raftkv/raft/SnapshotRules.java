@@ -55,8 +55,6 @@ final class SnapshotRules {
     ready.restore(meta);
     if (node.role() instanceof Follower follower) {
       follower.onStateReplaced();
-    } else if (node.role() instanceof Leader leader) {
-      leader.onStateReplaced();
     }
     return true;
   }

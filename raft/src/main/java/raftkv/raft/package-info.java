@@ -80,7 +80,7 @@
  *   ReadQuestions     a follower's reads that wait for its leader
  *   ReadResult        whether a read was accepted
  *   ReadOutcome       what became of an accepted read
- *   Freshness         up to which time the applied state is complete
+ *   Freshness         an estimate of how far a follower's state lags
  *
  * Who votes
  *   VotingRules       decides whose answers count

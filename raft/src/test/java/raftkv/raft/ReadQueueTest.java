@@ -48,33 +48,17 @@ class ReadQueueTest {
   }
 
   @Test
-  void keepsOneDeferredQuestionOfAFollowerAndAsksForNoRound() {
-    queue.defer(read(1));
-    queue.defer(read(2));
-    assertThat(queue.wantsRound()).isFalse();
-
-    queue.addDeferred();
-    queue.roundBuilt(5, 10);
-
-    assertThat(queue.takeConfirmed(5).get(0).reads()).containsExactly(read(2));
-  }
-
-  @Test
   void hasNoRoomWhileTooManyRoundsWait() {
     long round = 0;
     while (queue.hasRoom() && round < 40_960) {
       queue.add(read(++round));
       queue.roundBuilt(round, 10);
     }
-    queue.defer(read(0));
-    queue.addDeferred();
     assertThat(round).isEqualTo(4_096);
-    assertThat(queue.wantsRound()).isFalse();
 
     queue.takeConfirmed(1);
-    queue.addDeferred();
 
-    assertThat(queue.wantsRound()).isTrue();
+    assertThat(queue.hasRoom()).isTrue();
   }
 
   @Test

@@ -55,11 +55,15 @@ final class ScriptSights {
             view.counts() ? "counts" : "does not count"));
   }
 
-  /** Prints how old a node takes its state to be, and whether a leader's lease clock stands. */
+  /** Prints how old a follower takes its state to be, or whether a leader's lease clock stands. */
   private void freshness(TestNode node) {
-    long ageMillis = (node.clockNanos() - node.core().view().freshAsOfNanos()) / MILLISECOND;
-    String overdue = node.core().isOverdue() ? ", and its rounds are overdue" : "";
-    trace.line(node.id + " has a state of " + ageMillis + " ms ago" + overdue);
+    if (node.core().isLeader()) {
+      trace.line(
+          node.id + " has rounds that are " + (node.core().isOverdue() ? "overdue" : "on time"));
+    } else {
+      long ageMillis = (node.clockNanos() - node.core().view().freshAsOfNanos()) / MILLISECOND;
+      trace.line(node.id + " has a state of " + ageMillis + " ms ago");
+    }
   }
 
   private void show(TestNode node) {

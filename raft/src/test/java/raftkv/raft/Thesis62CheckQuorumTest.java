@@ -52,7 +52,8 @@ class Thesis62CheckQuorumTest {
 
     assertThat(node.core().isLeader()).isTrue();
     assertThat(node.core().isOverdue()).isFalse();
-    assertThat(node.view().freshAsOfNanos()).isEqualTo(began);
+    assertThat(node.last(2, RaftMessage.AppendEntries.class).quorumContactAgeNanos())
+        .isEqualTo(node.core().now() - began);
   }
 
   @Test

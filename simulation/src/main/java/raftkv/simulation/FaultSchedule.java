@@ -183,11 +183,12 @@ final class FaultSchedule {
   private void onNetwork(SimNode node) {
     int self = node.id().value();
     int other = anyNode().id().value();
-    switch ((int) draw(0, 5)) {
+    switch ((int) draw(0, 6)) {
       case 0 -> isolate(self);
       case 1 -> cutOneWay(self, other);
       case 2 -> cutBetween(self, other);
       case 3, 4 -> breakLink(self, other);
+      case 5 -> delay(self, other);
       default -> changeNetworkFaults();
     }
   }
@@ -210,6 +211,17 @@ final class FaultSchedule {
     }
     cut(from, to);
     look(world.node(from));
+    healLater();
+  }
+
+  /** Until the first late message arrives, a jump of the delay is a cut in one direction. */
+  private void delay(int from, int to) {
+    if (from == to || !happens(EventCounts.Kind.ONE_WAY_CUT)) {
+      return;
+    }
+    long millis = draw(100, 1_500);
+    world.trace().add(TraceEvent.DELAYED, from, to, millis, 0);
+    world.network().delay(from, to, millis * Timeline.MILLI);
     healLater();
   }
 

@@ -71,7 +71,7 @@ public final class TokenKeyRotation {
   private boolean mayPropose() {
     return context.raft.isLeader()
         && context.raft.hasAppliedFirstEntry()
-        && context.mayGiveResults()
-        && !context.isStopping();
+        && context.state.mayGiveResults()
+        && !context.state.isStopping();
   }
 }

@@ -14,11 +14,22 @@ import raftkv.raft.NodeId;
  * the deadlines. The API only translates, and the simulator's clients call the same interface.
  *
  * <p>Methods are called on the loop and return at once. {@link #status}, {@link #onChange}, {@link
- * #onSuspension} and {@link #nowNanos} can be called from any thread. Each callback is called
- * exactly once. It runs on the loop, where the state machine may be read, and must neither block
- * nor throw. If the loop's queue is full, it gets {@code OVERLOADED} before the method returns.
+ * #onSuspension}, {@link #onContact} and {@link #nowNanos} can be called from any thread. Each
+ * callback is called exactly once. It runs on the loop, where the state machine may be read, and
+ * must neither block nor throw. If the loop's queue is full, it gets {@code OVERLOADED} before the
+ * method returns.
  */
 public interface Requests {
+  /** Whether clients that require a leader should leave this node. */
+  enum Contact {
+    /** The node serves, or may be about to. */
+    PRESENT,
+    /** It has not served since its start, and hears no leader. */
+    NEVER_MADE,
+    /** It has not served for longer than an election takes. */
+    LOST
+  }
+
   /** Writes through the cluster's leader, on this or another node. */
   void write(WriteRequest request, Consumer<Outcome<Written>> answer);
 
@@ -65,6 +76,12 @@ public interface Requests {
    * must neither block nor throw.
    */
   void onSuspension(Consumer<@Nullable Refusal> listener);
+
+  /**
+   * Calls the listener on the loop with each change of the contact, which is {@code PRESENT} at
+   * first. It must neither block nor throw.
+   */
+  void onContact(Consumer<Contact> listener);
 
   /** Returns the status of this node. Never refused. */
   void status(Consumer<NodeStatus> answer);

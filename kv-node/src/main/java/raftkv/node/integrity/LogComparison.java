@@ -79,7 +79,7 @@ public final class LogComparison {
    * while the node is fenced; each call resumes a comparison that was interrupted.
    */
   public void unlessForked(Runnable repair) {
-    Fence raised = context.reportedFence();
+    Fence raised = context.state.reportedFence();
     if (isWaiting || raised == null) {
       return;
     }
@@ -104,7 +104,7 @@ public final class LogComparison {
 
   private void proceed(Runnable repair) {
     NodeId leader = context.raft.leader();
-    if (!context.isFenced() || leader == null || leader.equals(context.self())) {
+    if (!context.state.isFenced() || leader == null || leader.equals(context.self())) {
       return;
     }
     if (next > end || next <= floor() || failures >= MAX_FAILURES) {

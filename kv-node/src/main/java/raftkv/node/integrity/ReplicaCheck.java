@@ -73,7 +73,7 @@ public final class ReplicaCheck {
 
   /** Starts the timer that sends the state hash regularly, even if there are no writes. */
   public void start() {
-    Fence raised = context.reportedFence();
+    Fence raised = context.state.reportedFence();
     if (raised != null) {
       reportFence(raised);
     }
@@ -92,7 +92,7 @@ public final class ReplicaCheck {
 
   private void speak() {
     long index = machine.appliedIndex();
-    if (context.isFenced() || index == 0 || !context.members().isMember(context.self())) {
+    if (context.state.isFenced() || index == 0 || !context.members().isMember(context.self())) {
       return;
     }
     // Records the hash again, so that later damage in memory is detected too.
@@ -151,7 +151,7 @@ public final class ReplicaCheck {
   }
 
   private void maybeTell(NodeId peer, long index, StateHash hash) {
-    if (!context.isFenced()) {
+    if (!context.state.isFenced()) {
       ports.transport().send(peer, new PeerMessage.Digest(index, hash));
     }
   }
@@ -204,7 +204,7 @@ public final class ReplicaCheck {
   }
 
   private void act(StateComparison.Verdict verdict) {
-    if (context.isFenced()) {
+    if (context.state.isFenced()) {
       return;
     }
     if (verdict instanceof StateComparison.Minority minority) {
@@ -218,7 +218,7 @@ public final class ReplicaCheck {
 
   /** Fences this replica because a written snapshot does not have the hash of its state. */
   public void onOwnStateWrong(Fence fence) {
-    if (!context.isFenced()) {
+    if (!context.state.isFenced()) {
       fence(fence);
     }
   }
@@ -249,8 +249,7 @@ public final class ReplicaCheck {
 
   /** The fence is deleted durably, so this replica serves again. */
   public void onFenceLowered() {
-    context.lowerFence();
-    context.updateAbilities();
+    context.state.lowerFence();
     LOG.warn(
         "fence lifted: this node's state was replaced with the majority's node={} term={}",
         context.self(),
@@ -258,8 +257,7 @@ public final class ReplicaCheck {
   }
 
   private void fence(Fence fence) {
-    context.fence(fence);
-    context.updateAbilities();
+    context.state.raiseFence(fence);
     onDiverged.run();
     ports.fences().raise(fence, failure -> onForced(failure));
   }
@@ -274,8 +272,8 @@ public final class ReplicaCheck {
 
   /** The fence is durable, so it may be reported. */
   public void onFenceForced() {
-    context.fenceIsDurable();
-    Fence fence = context.reportedFence();
+    context.state.markFenceDurable();
+    Fence fence = context.state.reportedFence();
     if (fence != null) {
       reportFence(fence);
     }
@@ -294,7 +292,7 @@ public final class ReplicaCheck {
   }
 
   private void doubt(Fence fence) {
-    Fence before = context.doubt();
+    Fence before = context.state.doubt();
     if (before == null) {
       LOG.error(
           "state diverged: two replicas differ and neither has a majority; not serving until the"
@@ -306,7 +304,7 @@ public final class ReplicaCheck {
           context.raft.term());
     }
     // The highest index counts: agreement at a lower index does not end the doubt.
-    context.doubt(before != null && before.index() > fence.index() ? before : fence);
+    context.state.setDoubt(before != null && before.index() > fence.index() ? before : fence);
     onDiverged.run();
     tellOfDifference(fence.index());
   }
@@ -332,9 +330,9 @@ public final class ReplicaCheck {
 
   private void agree(StateComparison.Agreed agreed) {
     agreedIndex = Math.max(agreedIndex, agreed.index());
-    Fence doubt = context.doubt();
+    Fence doubt = context.state.doubt();
     if (doubt != null && agreed.index() >= doubt.index()) {
-      context.doubt(null);
+      context.state.setDoubt(null);
       LOG.warn(
           "a majority has confirmed this replica's state: serving again node={} term={}",
           context.self(),

@@ -187,7 +187,7 @@ final class LeaseClock {
       stoppedAtNanos = OptionalLong.of(nowNanos());
       return;
     }
-    behindNanos = context.leaseNanos() - nowNanos();
+    behindNanos = context.state.leaseNanos() - nowNanos();
     stoppedAtNanos = OptionalLong.empty();
     if (adopting) {
       adoptBatch();
@@ -196,7 +196,7 @@ final class LeaseClock {
       return;
     }
     long now = nowMillis();
-    if (now >= retryMillis && context.mayGiveResults()) {
+    if (now >= retryMillis && context.state.mayGiveResults()) {
       boolean accepted = proposeExpiry(now) && silent.propose(now);
       retryMillis = accepted ? now : now + RETRY_MILLIS;
     }
@@ -253,6 +253,6 @@ final class LeaseClock {
   }
 
   private long nowNanos() {
-    return stoppedAtNanos.orElse(context.leaseNanos() - behindNanos);
+    return stoppedAtNanos.orElse(context.state.leaseNanos() - behindNanos);
   }
 }

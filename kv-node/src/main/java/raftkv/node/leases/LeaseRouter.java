@@ -81,7 +81,7 @@ public final class LeaseRouter {
 
   private void route(LeaseCall call) {
     stopWaiting(call);
-    Refusal closed = context.refusal();
+    Refusal closed = context.state.refusal();
     if (closed != null) {
       refuse(call, closed);
     } else if (context.now() >= call.request.deadlineNanos()) {

@@ -86,10 +86,10 @@ public final class LimitMonitor {
   private boolean mayWrite() {
     return !inFlight
         && context.raft.leader() != null
-        && context.mayGiveResults()
-        && !context.isStopping()
-        && context.refusal() == null
-        && machine.appliedIndex() >= Math.max(awaitedIndex, context.replayTarget());
+        && context.state.mayGiveResults()
+        && !context.state.isStopping()
+        && context.state.refusal() == null
+        && machine.appliedIndex() >= Math.max(awaitedIndex, context.state.replayTarget());
   }
 
   private long oldestToKeep(LimitBook book) {

@@ -43,7 +43,7 @@ public final class ConfigurationUpdates {
 
   /** Called before the messages of the same Ready are sent. */
   public void publish(Configuration configuration) {
-    context.members(new CurrentMembers(context.self(), configuration));
+    context.setMembers(new CurrentMembers(context.self(), configuration));
     Membership newLatest = configuration.latest();
     if (newLatest != null && !newLatest.equals(latest)) {
       latest = newLatest;

@@ -120,7 +120,7 @@ final class Joiner {
         && settings.advertised().equalsIgnoreCase(committed.address(context.self()))) {
       replaces = false;
     }
-    if (!(isUnlisted() || replaces) || gaveUp || context.isStopping()) {
+    if (!(isUnlisted() || replaces) || gaveUp || context.state.isStopping()) {
       return;
     }
     if (context.hasLeaderContact() && !replaces) {

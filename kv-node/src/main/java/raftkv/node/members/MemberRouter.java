@@ -7,12 +7,12 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Cause;
 import raftkv.errors.Refusal.Reason;
-import raftkv.node.contract.Condition;
 import raftkv.node.contract.MemberResult;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Transport;
 import raftkv.raft.Bytes;
@@ -68,7 +68,7 @@ final class MemberRouter {
   }
 
   private void route(MemberCall call) {
-    Refusal closed = context.refusal();
+    Refusal closed = context.state.refusal();
     NodeId leader = context.raft.leader();
     if (closed != null) {
       refuse(call, closed);
@@ -224,11 +224,8 @@ final class MemberRouter {
   // Outcomes.
 
   private void onDeadline(MemberCall call) {
-    Refusal refusal = call.obstacle;
-    if (refusal == null) {
-      Condition notReady = context.notReady();
-      refusal = notReady == null ? Refusal.noLeader() : notReady.refusal();
-    }
+    Refusal obstacle = call.obstacle != null ? call.obstacle : context.state.refusal(Use.MEMBERS);
+    Refusal refusal = obstacle != null ? obstacle : Refusal.noLeader();
     refuse(call, call.interrupted(Cause.DEADLINE, refusal));
   }
 

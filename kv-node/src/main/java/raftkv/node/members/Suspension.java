@@ -64,7 +64,7 @@ final class Suspension {
     catchesUp =
         standing == Standing.LEARNER
             || (standing == Standing.JOINING && hasLog)
-            || (standing == Standing.REPLICA && context.awaitsReadIndex());
+            || (standing == Standing.REPLICA && context.state.awaitsReadIndex());
     check();
   }
 
@@ -73,7 +73,7 @@ final class Suspension {
     Condition condition = condition(context.raft.standing());
     Refusal refusal = condition == null ? null : condition.refusal();
     if (!Objects.equals(refusal, announced)) {
-      context.absence(condition);
+      context.state.setAbsence(condition);
       announced = refusal;
       listeners.forEach(listener -> listener.accept(refusal));
     }
@@ -96,7 +96,7 @@ final class Suspension {
     if (catchesUp && (standing == Standing.VOTER || hasCaughtUp(standing))) {
       catchesUp = false;
       // A new voter has the log, but may not have applied it yet.
-      context.replayTo(context.raft.commitIndex());
+      context.state.replayTo(context.raft.commitIndex());
     }
     return catchesUp ? CATCHING_UP : null;
   }
@@ -111,7 +111,7 @@ final class Suspension {
   }
 
   private boolean hasCaughtUp(Standing standing) {
-    if (standing == Standing.JOINING || context.loadsState()) {
+    if (standing == Standing.JOINING || context.state.loadsState()) {
       return false;
     }
     long freshAsOf = context.raft.view().freshAsOfNanos();

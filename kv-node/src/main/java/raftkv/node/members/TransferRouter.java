@@ -35,7 +35,7 @@ final class TransferRouter {
   void begin(TransferRequest request, Consumer<Outcome<NodeId>> answer) {
     NodeId leader = context.raft.leader();
     long timeout = request.deadlineNanos() - context.now();
-    boolean forwards = request.mayBeForwarded() && timeout > 0 && context.refusal() == null;
+    boolean forwards = request.mayBeForwarded() && timeout > 0 && context.state.refusal() == null;
     if (!forwards || leader == null || context.raft.isLeader()) {
       local.begin(request, answer);
       return;

@@ -1,9 +1,13 @@
 package raftkv.node.readiness;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeStatus;
+import raftkv.node.contract.Requests.Contact;
 import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
@@ -21,7 +25,13 @@ import raftkv.raft.RaftMessage;
  *
  * <p>The node <i>serves</i> if such a read that began in the last 3 s has completed, and its disk
  * has not kept a write waiting for 3 s. It is <i>ready</i> if it serves, is not draining, and its
- * client port, if it has one, is open. Owned by the loop.
+ * client port, if it has one, is open.
+ *
+ * <p>It has <i>lost contact</i> once its last such read began 4.5 s ago, or longer with election
+ * timeouts above 2 s. That outlasts an election with a split vote, and lets the client port close
+ * first. It also leaves a client 2 s to renew a lease of 10 s elsewhere. The time does not count
+ * while the node hears heartbeats and either has never served or knows no ready voter: then it is
+ * starting, or the whole cluster is slow. Owned by the loop.
  */
 public final class Readiness {
   /** Outlasts an election, so that none makes a node unready. */
@@ -30,7 +40,12 @@ public final class Readiness {
   private static final long PROBE_NANOS = 500_000_000L;
 
   /** A node that has heard no heartbeat for this many election timeouts is not in an election. */
-  private static final int CUT_OFF_TIMEOUTS = 3;
+  private static final int CUT_OFF_TIMEOUTS = 2;
+
+  private static final long MIN_CUT_OFF_NANOS = 4_000_000_000L;
+
+  /** How long a statement that a voter is ready counts, beyond the time until the next is due. */
+  private static final long STATEMENT_NANOS = 1_000_000_000L;
 
   private final NodeContext context;
   private final StateMachine machine;
@@ -41,6 +56,13 @@ public final class Readiness {
   private @Nullable ClientListener port;
   private long servesUntilNanos = Long.MIN_VALUE;
   private long heartbeatNanos;
+  private boolean hasServed;
+
+  /** From when a loss of contact is measured, by the clock that does not count pauses. */
+  private long contactNanos;
+
+  private Contact contact = Contact.PRESENT;
+  private final List<Consumer<Contact>> listeners = new ArrayList<>();
 
   public Readiness(NodeContext context, StateMachine machine, ReadRouter reads, DiskWatch disk) {
     this.context = context;
@@ -53,16 +75,20 @@ public final class Readiness {
   public void start(@Nullable ClientListener listener) {
     port = listener;
     heartbeatNanos = context.now();
+    contactNanos = context.awakeNanos();
     context.deadlines.at(context.now(), this::probe);
   }
 
   private void probe() {
     long untilNanos = context.now() + WINDOW_NANOS;
+    long beganNanos = context.awakeNanos();
     reads.probe(
         untilNanos,
         outcome -> {
           if (outcome.isDone()) {
             servesUntilNanos = Math.max(servesUntilNanos, untilNanos);
+            contactNanos = Math.max(contactNanos, beganNanos);
+            hasServed = true;
             context.lag.onCaughtUp();
           }
         });
@@ -73,7 +99,7 @@ public final class Readiness {
   private boolean serves(long nowNanos) {
     return nowNanos < servesUntilNanos
         && disk.ageNanos() < WINDOW_NANOS
-        && context.mayRead(machine.appliedIndex());
+        && context.state.mayRead(machine.appliedIndex());
   }
 
   public NodeStatus.Service status(long nowNanos) {
@@ -81,14 +107,43 @@ public final class Readiness {
       return NodeStatus.Service.NONE;
     }
     boolean takesClients =
-        !context.isDraining() && (port == null || (rule.isOpen() && port.isOpen()));
+        !context.state.isDraining() && (port == null || (rule.isOpen() && port.isOpen()));
     return takesClients ? NodeStatus.Service.READY : NodeStatus.Service.CLOSED;
   }
 
-  /** Opens or closes the client port. Called once a turn. */
+  /** See {@link raftkv.node.contract.Requests#onContact}. */
+  public void subscribe(Consumer<Contact> listener) {
+    listeners.add(listener);
+    listener.accept(contact);
+  }
+
+  /** Called once a turn. */
   public void check() {
+    checkPort();
+    checkContact();
+  }
+
+  private void checkContact() {
+    // A node that is not a member refuses all calls itself, and a single node has no peer to lose.
+    if (context.state.refusal() != null || (context.raft.isLeader() && context.peers().isEmpty())) {
+      contactNanos = context.awakeNanos();
+    }
+    long limitNanos = Math.max(MIN_CUT_OFF_NANOS, cutOffNanos()) + PROBE_NANOS;
+    Contact missing = hasServed ? Contact.LOST : Contact.NEVER_MADE;
+    Contact now = context.awakeNanos() - contactNanos < limitNanos ? Contact.PRESENT : missing;
+    if (now != contact) {
+      contact = now;
+      listeners.forEach(listener -> listener.accept(now));
+    }
+  }
+
+  private long cutOffNanos() {
+    return CUT_OFF_TIMEOUTS * context.raft.longestTimeoutNanos();
+  }
+
+  private void checkPort() {
     ClientListener listener = port;
-    if (listener == null || context.isDraining()) {
+    if (listener == null || context.state.isDraining()) {
       return;
     }
     boolean wasOpen = rule.isOpen();
@@ -106,9 +161,8 @@ public final class Readiness {
   private boolean belongElsewhere(ClientListener listener) {
     long silentNanos = context.now() - heartbeatNanos;
     return voters.anyBut(context.self(), context.now())
-        || context.refusal() != null
-        || (listener.shedsWithoutLeader()
-            && silentNanos > CUT_OFF_TIMEOUTS * context.raft.longestTimeoutNanos());
+        || context.state.refusal() != null
+        || (listener.shedsWithoutLeader() && silentNanos > cutOffNanos());
   }
 
   /** Adds this node's statement to a message. A leader also speaks for the voters that it hears. */
@@ -118,7 +172,7 @@ public final class Readiness {
         envelope.message() instanceof RaftMessage.AppendEntries
             && voters.anyBut(envelope.to(), context.now());
     boolean isOwn =
-        carriesStatement(envelope)
+        (isHeartbeat(envelope) || namesLeader(envelope))
             && context.members().isVoter(self)
             && status(context.now()) == NodeStatus.Service.READY;
     return new PeerMessage.Core(envelope, isOwn || isRelayed);
@@ -126,34 +180,46 @@ public final class Readiness {
 
   /** Called for each message of the core. */
   public void onMessage(NodeId peer, PeerMessage.Core message) {
-    if (carriesStatement(message.envelope())) {
-      heartbeatNanos = context.now();
-      voters.heard(peer, message.isVoterReady(), context.now());
+    long now = context.now();
+    if (isHeartbeat(message.envelope())) {
+      heartbeatNanos = now;
+      voters.heard(peer, message.isVoterReady(), now + STATEMENT_NANOS);
+      if (!hasServed || !voters.anyBut(context.self(), now)) {
+        contactNanos = context.awakeNanos();
+      }
+    } else if (message.envelope().message() instanceof RaftMessage.PreVoteReply) {
+      long nextPreVoteNanos = now + context.raft.longestTimeoutNanos();
+      voters.heard(peer, message.isVoterReady(), nextPreVoteNanos + STATEMENT_NANOS);
     }
   }
 
-  private static boolean carriesStatement(Envelope envelope) {
+  /** Such a reply is all that a node hears if only its link to the leader is cut. */
+  private static boolean namesLeader(Envelope envelope) {
+    return envelope.message() instanceof RaftMessage.PreVoteReply reply
+        && !reply.granted()
+        && reply.leader() != null;
+  }
+
+  private static boolean isHeartbeat(Envelope envelope) {
     return envelope.message() instanceof RaftMessage.AppendEntries
         || envelope.message() instanceof RaftMessage.AppendEntriesReply;
   }
 
   /** The peers that have recently said that a voter is ready. At most one entry for each id. */
   private static final class ReadyVoters {
-    private static final long VALID_NANOS = 1_000_000_000L;
+    private final Map<NodeId, Long> validUntilNanos = new TreeMap<>();
 
-    private final Map<NodeId, Long> saidNanos = new TreeMap<>();
-
-    void heard(NodeId peer, boolean isReady, long nowNanos) {
+    void heard(NodeId peer, boolean isReady, long untilNanos) {
       if (isReady) {
-        saidNanos.put(peer, nowNanos);
+        validUntilNanos.put(peer, untilNanos);
       } else {
-        saidNanos.remove(peer);
+        validUntilNanos.remove(peer);
       }
     }
 
     boolean anyBut(NodeId excluded, long nowNanos) {
-      for (Map.Entry<NodeId, Long> said : saidNanos.entrySet()) {
-        if (!said.getKey().equals(excluded) && nowNanos - said.getValue() <= VALID_NANOS) {
+      for (Map.Entry<NodeId, Long> said : validUntilNanos.entrySet()) {
+        if (!said.getKey().equals(excluded) && nowNanos <= said.getValue()) {
           return true;
         }
       }

@@ -135,6 +135,9 @@ final class RestoringRequests implements Requests {
   public void onSuspension(Consumer<@Nullable Refusal> listener) {}
 
   @Override
+  public void onContact(Consumer<Contact> listener) {}
+
+  @Override
   public void status(Consumer<NodeStatus> answer) {
     loop.execute(() -> answer.accept(status()));
   }

@@ -34,7 +34,7 @@ public final class ChangeListeners {
    */
   public boolean check() {
     long applied = machine.appliedIndex();
-    boolean readable = context.mayGiveResults() && applied >= context.replayTarget();
+    boolean readable = context.state.mayGiveResults() && applied >= context.state.replayTarget();
     if ((applied == toldIndex && !more) || !readable) {
       return false;
     }

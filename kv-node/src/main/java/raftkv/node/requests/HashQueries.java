@@ -9,9 +9,10 @@ import raftkv.node.integrity.HashRing;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.IndexWaiters.Place;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodeState;
+import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequest;
 import raftkv.node.turn.PendingRequests;
-import raftkv.ports.Fence;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateMachine;
 
@@ -33,13 +34,8 @@ public final class HashQueries {
   }
 
   public void begin(HashRequest request, Consumer<Outcome<HashAnswer>> answer) {
-    long wanted = Math.max(request.index(), context.replayTarget());
-    Refusal closed = context.refusal();
-    if (closed != null) {
-      answer.accept(Outcome.refused(closed));
-    } else if (context.awaitsReadIndex()) {
-      answer.accept(Outcome.refused(NodeContext.PARTIAL.refusal()));
-    } else if (machine.appliedIndex() >= wanted) {
+    long wanted = Math.max(request.index(), context.state.replayTarget());
+    if (machine.appliedIndex() >= wanted || context.state.awaitsReadIndex()) {
       answer.accept(now(request));
     } else {
       waiting.admit(new Query(request, wanted, answer), request.deadlineNanos());
@@ -49,8 +45,8 @@ public final class HashQueries {
   private void onDeadline(Query query) {
     long appliedIndex = machine.appliedIndex();
     Refusal refusal =
-        appliedIndex < context.replayTarget()
-            ? NodeContext.REPLAYING.refusal()
+        appliedIndex < context.state.replayTarget()
+            ? NodeState.REPLAYING.refusal()
             : Refusal.futureIndex(query.place.index(), appliedIndex);
     waiting.finish(query, Outcome.refused(refusal));
   }
@@ -61,12 +57,9 @@ public final class HashQueries {
   }
 
   private Outcome<HashAnswer> now(HashRequest request) {
-    Fence fence = context.reportedFence();
-    if (fence != null) {
-      return Outcome.refused(fence.refusal());
-    }
-    if (context.isFenced()) {
-      return Outcome.refused(NodeContext.COMPARING.refusal());
+    Refusal obstacle = context.state.refusal(Use.HASH);
+    if (obstacle != null) {
+      return Outcome.refused(obstacle);
     }
     long appliedIndex = machine.appliedIndex();
     long index = request.index() == 0 ? appliedIndex : request.index();

@@ -6,6 +6,7 @@ import raftkv.errors.Outcome;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Consistency;
 import raftkv.node.contract.ReadRequest.Stale;
+import raftkv.node.turn.DeadlineQueue;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.PendingRequest;
 import raftkv.node.turn.PendingRequests;
@@ -14,6 +15,13 @@ import raftkv.node.turn.PendingRequests;
 final class ReadCall extends PendingRequest<Long> {
   final PendingRequests<Long, ReadCall> owner;
   private final ReadRequest request;
+
+  /** Whether a read index was confirmed for this read, so that it is linearizable. */
+  boolean isConfirmed;
+
+  /** Ends the wait of a bounded read for a read index; null if it has not begun. */
+  DeadlineQueue.@Nullable Deadline refreshTimer;
+
   private @Nullable ReadBatch batch;
   private IndexWaiters.@Nullable Place place;
 
@@ -28,6 +36,10 @@ final class ReadCall extends PendingRequest<Long> {
   @Nullable Stale stale() {
     Consistency consistency = request.consistency();
     return consistency instanceof Stale stale ? stale : null;
+  }
+
+  long deadlineNanos() {
+    return request.deadlineNanos();
   }
 
   /** Notes that the read waits in this batch. */

@@ -9,16 +9,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
-import raftkv.node.contract.Condition;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodeState;
+import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Fence;
 import raftkv.ports.StateMachine;
 import raftkv.raft.Check;
-import raftkv.raft.NodeView;
 import raftkv.raft.ReadOutcome;
 import raftkv.raft.ReadResult;
 
@@ -28,7 +28,8 @@ import raftkv.raft.ReadResult;
  * Stale reads wait only for the index that they name. After a restart they also wait until the
  * entries that were known to be committed are applied again (safety rule 2.3). A node with a
  * partial state treats them as linearizable (2.5), and one that catches up after its start holds
- * them (2.6). Owned by the loop.
+ * them (2.6). If the state may be older than a read allows, that read briefly becomes linearizable
+ * (2.4). Owned by the loop.
  */
 public final class ReadRouter {
   /**
@@ -41,8 +42,16 @@ public final class ReadRouter {
   /** How long a stale read waits for a catch-up, before its client tries another node. */
   private static final long CATCH_UP_WAIT_NANOS = 2_000_000_000L;
 
+  /**
+   * A bounded read waits for a read index only while the state is younger than this. A healthy node
+   * dates its state twice a second, so an older state means that another node is a better try.
+   */
+  private static final long MAX_REFRESH_AGE_NANOS = 1_500_000_000L;
+
   /** More than can begin within the deadline of the first. */
   private static final int MAX_PROBES = 16;
+
+  private record Asked(ReadBatch batch, long nanos) {}
 
   private final NodeContext context;
   private final StateMachine machine;
@@ -55,7 +64,8 @@ public final class ReadRouter {
   /** Reads that were not given to the core yet, or must be given to it again. */
   private ReadBatch unasked = new ReadBatch();
 
-  private final Map<Long, ReadBatch> asked = new LinkedHashMap<>();
+  private final Map<Long, Asked> asked = new LinkedHashMap<>();
+  private final StateAge age = new StateAge();
 
   /** Stale reads that wait until this node has caught up after its start. */
   private final ReadBatch awaitingCatchUp = new ReadBatch();
@@ -101,10 +111,10 @@ public final class ReadRouter {
     if (request.isOptional()) {
       optional.add(call);
     }
-    Fence reportable = context.reportable();
+    Fence reportable = context.state.reportable();
     if (reportable != null) {
       finish(call, Outcome.refused(reportable.refusal()));
-    } else if (stale == null || context.awaitsReadIndex()) {
+    } else if (stale == null || context.state.awaitsReadIndex()) {
       unasked.add(call);
     } else if (context.lag.holdsStaleReads()) {
       awaitingCatchUp.add(call);
@@ -115,12 +125,12 @@ public final class ReadRouter {
 
   /** A read that has to wait for its index anyway keeps its whole deadline. */
   private boolean waitsForCatchUp(Stale stale) {
-    return context.awaitsReadIndex()
+    return context.state.awaitsReadIndex()
         || (context.lag.holdsStaleReads() && machine.appliedIndex() >= neededIndex(stale));
   }
 
   private long neededIndex(Stale stale) {
-    return Math.max(stale.minIndex(), context.replayTarget());
+    return Math.max(stale.minIndex(), context.state.replayTarget());
   }
 
   /** Called once a turn. Continues with the stale reads that have waited for the catch-up. */
@@ -141,7 +151,7 @@ public final class ReadRouter {
     ReadResult result = context.raft.confirmRead(readId);
     if (result instanceof ReadResult.Queued) {
       lastReadId = readId;
-      asked.put(readId, unasked);
+      asked.put(readId, new Asked(unasked, context.now()));
       unasked = new ReadBatch();
     } else {
       Check.that(result instanceof ReadResult.NoLeader, "the result is NoLeader");
@@ -152,7 +162,7 @@ public final class ReadRouter {
   boolean mayAsk() {
     return !unasked.isEmpty()
         && asked.size() < MAX_ASKED
-        && context.mayGiveResults()
+        && context.state.mayGiveResults()
         && context.raft.leader() != null;
   }
 
@@ -162,22 +172,24 @@ public final class ReadRouter {
    */
   int held() {
     int held = unasked.size();
-    for (ReadBatch batch : asked.values()) {
-      held += batch.size();
+    for (Asked some : asked.values()) {
+      held += some.batch.size();
     }
     return held;
   }
 
   /** Handles the core's answer for a batch. */
   public void onOutcome(ReadOutcome outcome) {
-    ReadBatch batch = asked.remove(outcome.readId());
-    if (batch == null) {
+    Asked answered = asked.remove(outcome.readId());
+    if (answered == null) {
       return;
     }
-    List<ReadCall> calls = batch.takeAll();
+    List<ReadCall> calls = answered.batch.takeAll();
     if (outcome instanceof ReadOutcome.Confirmed confirmed) {
-      context.onReadIndex(confirmed.readIndex());
+      context.state.onReadIndex(confirmed.readIndex());
+      age.onConfirmed(confirmed.readIndex(), answered.nanos, machine.appliedIndex());
       for (ReadCall call : calls) {
+        call.isConfirmed = true;
         Stale stale = call.stale();
         awaitApplied(call, Math.max(confirmed.readIndex(), stale == null ? 0 : stale.minIndex()));
       }
@@ -206,65 +218,81 @@ public final class ReadRouter {
   }
 
   private void settle(ReadCall call) {
-    if (!context.mayGiveResults()) {
+    if (!context.state.mayGiveResults()) {
       refuse(call);
-      return;
+    } else if (isFreshEnough(call)) {
+      finish(call, Outcome.of(machine.appliedIndex()));
+    } else {
+      refresh(call);
     }
-    Outcome<Long> tooStale = tooStale(call.stale());
-    finish(call, tooStale == null ? Outcome.of(machine.appliedIndex()) : tooStale);
   }
 
-  private @Nullable Outcome<Long> tooStale(@Nullable Stale stale) {
-    if (stale == null || stale.maxStalenessNanos() == 0) {
-      return null;
+  private boolean isFreshEnough(ReadCall call) {
+    Stale stale = call.stale();
+    if (stale == null || stale.maxStalenessNanos() == 0 || call.isConfirmed) {
+      return true;
     }
-    NodeView view = context.raft.view();
-    long age = context.raft.freshnessAgeNanos();
-    long freshAsOf = context.pauses.certain(view.freshAsOfNanos() + age) - age;
-    // In the turn in which a snapshot arrives, the core is ahead of the state machine.
-    boolean isKnown = freshAsOf >= 0 && machine.appliedIndex() >= view.appliedIndex();
-    long lag = isKnown ? Math.max(0, context.clock() - freshAsOf) : -1;
-    return lag >= 0 && lag <= stale.maxStalenessNanos()
-        ? null
-        : Outcome.refused(Refusal.tooStale(lag));
+    long ageNanos = ageNanos();
+    return ageNanos != StateAge.UNKNOWN && ageNanos <= stale.maxStalenessNanos();
+  }
+
+  private long ageNanos() {
+    long asOfNanos = age.completeAsOfNanos(machine.appliedIndex());
+    return asOfNanos == StateAge.UNKNOWN ? StateAge.UNKNOWN : context.clock() - asOfNanos;
+  }
+
+  private Outcome<Long> tooStale() {
+    return Outcome.refused(Refusal.tooStale(ageNanos()));
+  }
+
+  /** Asks for a read index. Half of the read's time is left for a try on another node. */
+  private void refresh(ReadCall call) {
+    long now = context.clock();
+    long ageNanos = ageNanos();
+    long waitNanos = Math.min(MAX_REFRESH_AGE_NANOS - ageNanos, (call.deadlineNanos() - now) / 2);
+    if (ageNanos == StateAge.UNKNOWN || waitNanos <= 0) {
+      finish(call, tooStale());
+      return;
+    }
+    leaveWaiters(call);
+    unasked.add(call);
+    call.refreshTimer = context.deadlines.at(now + waitNanos, () -> finish(call, tooStale()));
   }
 
   private void onDeadline(ReadCall call) {
     IndexWaiters.Place place = call.place();
-    Fence reportable = context.reportable();
-    if (reportable != null) {
-      finish(call, Outcome.refused(reportable.refusal()));
-    } else if (!context.mayGiveResults()) {
-      finish(call, Outcome.refused(NodeContext.COMPARING.refusal()));
-    } else if (place != null) {
+    if (context.state.mayGiveResults() && place != null) {
       finish(call, notApplied(call.stale(), place.index()));
-    } else if (waitsOnlyForFirstContact(call.stale())) {
-      settle(call);
+    } else if (context.state.mayGiveResults() && waitsOnlyForFirstContact(call.stale())) {
+      finish(call, isFreshEnough(call) ? Outcome.of(machine.appliedIndex()) : tooStale());
     } else {
-      Condition notReady = context.notReady();
-      if (notReady == null && call.stale() != null) {
-        notReady = context.awaitsReadIndex() ? NodeContext.PARTIAL : NodeContext.CATCHING_UP;
-      }
-      finish(
-          call,
-          notReady == null
-              ? Outcome.refused(Refusal.noLeader())
-              : Outcome.refused(notReady.refusal()));
+      finish(call, Outcome.refused(notConfirmed(call.stale())));
     }
+  }
+
+  private Refusal notConfirmed(@Nullable Stale stale) {
+    Refusal obstacle = context.state.refusal(Use.READ);
+    if (obstacle != null) {
+      return obstacle;
+    }
+    if (stale == null) {
+      return Refusal.noLeader();
+    }
+    return (context.state.awaitsReadIndex() ? NodeState.PARTIAL : NodeState.CATCHING_UP).refusal();
   }
 
   /** There may be no quorum, and then even a stale read with a short deadline has to work. */
   private boolean waitsOnlyForFirstContact(@Nullable Stale stale) {
     return stale != null
-        && !context.awaitsReadIndex()
+        && !context.state.awaitsReadIndex()
         && !context.lag.isCatchingUpAfterStart()
         && machine.appliedIndex() >= neededIndex(stale);
   }
 
   /** FUTURE_INDEX is only for reads that name an index. */
   private Outcome<Long> notApplied(@Nullable Stale stale, long awaited) {
-    if (machine.appliedIndex() < context.replayTarget()) {
-      return Outcome.refused(NodeContext.REPLAYING.refusal());
+    if (machine.appliedIndex() < context.state.replayTarget()) {
+      return Outcome.refused(NodeState.REPLAYING.refusal());
     }
     return stale == null
         ? Outcome.refused(Refusal.notReady("recovering: applying committed entries"))
@@ -279,7 +307,7 @@ public final class ReadRouter {
   }
 
   private void refuse(ReadCall call) {
-    Fence reportable = context.reportable();
+    Fence reportable = context.state.reportable();
     if (reportable != null) {
       finish(call, Outcome.refused(reportable.refusal()));
     } else {
@@ -309,8 +337,8 @@ public final class ReadRouter {
    */
   private List<ReadCall> all() {
     List<ReadCall> calls = unasked.takeAll();
-    for (ReadBatch batch : asked.values()) {
-      calls.addAll(batch.takeAll());
+    for (Asked some : asked.values()) {
+      calls.addAll(some.batch.takeAll());
     }
     asked.clear();
     calls.addAll(awaitingCatchUp.takeAll());
@@ -332,6 +360,9 @@ public final class ReadRouter {
       return;
     }
     optional.remove(call);
+    if (call.refreshTimer != null) {
+      context.deadlines.cancel(call.refreshTimer);
+    }
     leaveWaiters(call);
     call.answer(outcome);
     ReadBatch batch = call.batch();

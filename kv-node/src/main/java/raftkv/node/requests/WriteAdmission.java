@@ -143,12 +143,12 @@ final class WriteAdmission {
     LogCapacity capacity = ports.log().room(sizeBytes);
     return command.freesSpace()
         ? capacity != LogCapacity.NONE
-        : capacity == LogCapacity.FREE || context.isShort();
+        : capacity == LogCapacity.FREE || context.state.isShort();
   }
 
   private boolean hasPausedBacklog() {
-    return context.isApplyPaused()
-        && (context.applyStalls()
+    return context.state.isApplyPaused()
+        && (context.state.applyStalls()
             || context.raft.commitIndex() - ports.machine().appliedIndex() >= MAX_PAUSED_ENTRIES);
   }
 }

@@ -10,13 +10,13 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Cause;
 import raftkv.errors.Refusal.Reason;
-import raftkv.node.contract.Condition;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.requests.WriteCall.State;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Budget;
 import raftkv.ports.Fence;
@@ -146,7 +146,7 @@ public final class WriteRouter {
         new WriteCall(
             request, onlyInTerm, outcome -> answer.accept(orFirstAnswer(request, outcome)));
     RaftConfig.Flow flow = context.config.raft().flow();
-    if (!flow.fits(call.command()) && context.refusal() == null) {
+    if (!flow.fits(call.command()) && context.state.refusal() == null) {
       // Forwarding it would break the stream that other clients' writes share.
       call.answer(
           Outcome.refused(Refusal.tooLarge(call.command().length(), flow.maxCommandBytes())));
@@ -162,7 +162,7 @@ public final class WriteRouter {
    */
   private Outcome<Written> orFirstAnswer(WriteRequest request, Outcome<Written> outcome) {
     long applied = ports.machine().appliedIndex();
-    if (outcome.isDone() || !request.identified() || !context.mayRead(applied)) {
+    if (outcome.isDone() || !request.identified() || !context.state.mayRead(applied)) {
       return outcome;
     }
     Bytes first = ports.machine().answerTo(request.command());
@@ -173,8 +173,8 @@ public final class WriteRouter {
 
   /** Every wait ends here, or in {@link #forwardQueued}. */
   private void route(WriteCall call) {
-    Refusal closed = context.refusal();
-    Fence doubt = context.doubt();
+    Refusal closed = context.state.refusal();
+    Fence doubt = context.state.doubt();
     if (closed != null) {
       finish(call, closed);
     } else if (call.isAbandoned()) {
@@ -190,7 +190,7 @@ public final class WriteRouter {
   }
 
   private void lead(WriteCall call) {
-    if (context.isFenced()) {
+    if (context.state.isFenced()) {
       // Leadership is being transferred to another node.
       await(call);
     } else {
@@ -398,7 +398,7 @@ public final class WriteRouter {
 
   private void forward(WriteCall call, NodeId leader) {
     boolean mayApplyFirst =
-        FormatLevel.of(ports.machine().level()).allowsOffers() && context.mayGiveResults();
+        FormatLevel.of(ports.machine().level()).allowsOffers() && context.state.mayGiveResults();
     boolean marks = mayApplyFirst || findsItsFateHere(call);
     send(call, leader, marks ? marked.add(call, context.raft.term()) : null);
   }
@@ -421,7 +421,7 @@ public final class WriteRouter {
   /** Forwards queued writes as far as the leader accepts more. */
   void forwardQueued() {
     NodeId leader = context.raft.leader();
-    if (leader == null || context.raft.isLeader() || context.doubt() != null) {
+    if (leader == null || context.raft.isLeader() || context.state.doubt() != null) {
       return; // All waiting writes are routed again later.
     }
     WriteCall next = waiting.firstQueued();
@@ -551,7 +551,7 @@ public final class WriteRouter {
   private boolean findsItsFateHere(WriteCall call) {
     return !call.request.identified()
         && call.request.routing() == WriteRequest.Routing.ANY
-        && context.mayGiveResults()
+        && context.state.mayGiveResults()
         && FormatLevel.of(ports.machine().level()).marksWrites();
   }
 
@@ -576,7 +576,7 @@ public final class WriteRouter {
     }
     for (WriteCall call : pending.takeThrough(position.index())) {
       Bytes answer = ports.machine().answerTo(call.command());
-      if (answer == null || context.isFenced()) {
+      if (answer == null || context.state.isFenced()) {
         finish(call, call.unknown(Cause.SNAPSHOT));
       } else {
         finish(call, Outcome.of(new Written(position, answer, false)));
@@ -619,12 +619,9 @@ public final class WriteRouter {
       finish(call, call.unknown(Cause.DEADLINE));
       return;
     }
-    Fence fence = context.reportedFence();
-    Condition notReady = context.notReady();
-    if (fence != null) {
-      finish(call, fence.refusal());
-    } else if (notReady != null) {
-      finish(call, notReady.refusal());
+    Refusal obstacle = context.state.refusal(Use.WRITE);
+    if (obstacle != null) {
+      finish(call, obstacle);
     } else if (call.state() == State.QUEUED) {
       finish(call, NO_ROOM_AT_LEADER);
     } else if (call.postponed != null && context.raft.isLeader()) {

@@ -34,7 +34,7 @@ public final class AppliedLog {
 
   /** Responds with the first page of a range. */
   public void read(long afterIndex, long throughIndex, Consumer<Outcome<AppliedEntries>> answer) {
-    if (context.refusal() != null || throughIndex > context.raft.view().appliedIndex()) {
+    if (context.state.refusal() != null || throughIndex > context.raft.view().appliedIndex()) {
       answer.accept(Outcome.refused(Refusal.notReady("cannot read its log now")));
     } else if (afterIndex == throughIndex) {
       respond(List.of(), afterIndex, answer);

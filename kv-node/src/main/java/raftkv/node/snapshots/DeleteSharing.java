@@ -58,7 +58,7 @@ public final class DeleteSharing {
   }
 
   public void sendTo(NodeId peer) {
-    Bytes table = context.mayGiveResults() ? ownTable() : null;
+    Bytes table = context.state.mayGiveResults() ? ownTable() : null;
     if (table != null) {
       ports.transport().send(peer, new PeerMessage.DroppedDeletes(table));
     }
@@ -66,7 +66,7 @@ public final class DeleteSharing {
 
   public void onTable(NodeId peer, Bytes table) {
     tables.put(peer, table);
-    if (!context.loadsState() && merge(table)) {
+    if (!context.state.loadsState() && merge(table)) {
       store();
     }
   }
@@ -89,7 +89,7 @@ public final class DeleteSharing {
   }
 
   private @Nullable Bytes ownTable() {
-    LimitBook book = context.loadsState() ? null : ports.machine().limitBook();
+    LimitBook book = context.state.loadsState() ? null : ports.machine().limitBook();
     return book == null ? null : book.droppedDeletes();
   }
 

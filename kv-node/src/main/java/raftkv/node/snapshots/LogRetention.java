@@ -60,7 +60,7 @@ final class LogRetention {
   /** Called once a turn. */
   void check() {
     SnapshotMeta meta = covering;
-    if (meta != null && context.now() >= checkNanos && context.mayGiveResults()) {
+    if (meta != null && context.now() >= checkNanos && context.state.mayGiveResults()) {
       checkNanos = context.now() + CHECK_NANOS;
       long index = meta.lastIncluded().index();
       // A snapshot that was found damaged is no longer stored, and covers nothing.
@@ -89,7 +89,7 @@ final class LogRetention {
         Math.max(
             ports.log().indexBefore(snapshotIndex, bytes),
             ports.log().files().baseFor(snapshotIndex, fileBytes));
-    if (!isLong || context.isDiskFull()) {
+    if (!isLong || context.state.isDiskFull()) {
       return index;
     }
     SnapshotFile previous = ports.snapshots().previous();
@@ -100,7 +100,8 @@ final class LogRetention {
   }
 
   private long keptFileBytes(long entryBytes) {
-    long affordable = context.isDiskFull() ? 0 : ports.values().budget().maxRetainedLogBytes();
+    long affordable =
+        context.state.isDiskFull() ? 0 : ports.values().budget().maxRetainedLogBytes();
     return Math.min(SnapshotPolicy.keptFileBytes(entryBytes), affordable);
   }
 

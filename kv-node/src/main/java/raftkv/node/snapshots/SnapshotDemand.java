@@ -80,7 +80,7 @@ final class SnapshotDemand {
   }
 
   private boolean isBlocked() {
-    return context.awaitsValues() && blockedIndex == ports.machine().appliedIndex() + 1;
+    return context.state.awaitsValues() && blockedIndex == ports.machine().appliedIndex() + 1;
   }
 
   /** Whether a snapshot at that index helps, even if the log reaches as far. It undoes nothing. */
@@ -95,12 +95,12 @@ final class SnapshotDemand {
    */
   private boolean isStuck() {
     long since = context.now() - STUCK_NANOS;
-    if (!context.isDiskFull() || checkedIndex != storedIndex()) {
+    if (!context.state.isDiskFull() || checkedIndex != storedIndex()) {
       return false;
     }
     NodeView view = context.raft.view();
-    return progressNanos <= since
-        && (view.freshAsOfNanos() <= since || view.durableIndex() < context.raft.commitIndex());
+    boolean lags = !context.raft.isLeader() && view.freshAsOfNanos() <= since;
+    return progressNanos <= since && (lags || view.durableIndex() < context.raft.commitIndex());
   }
 
   private void maybeAsk() {
@@ -108,20 +108,20 @@ final class SnapshotDemand {
       checkedIndex = storedIndex();
       progressNanos = context.now();
     }
-    if (!context.isDiskFull()) {
+    if (!context.state.isDiskFull()) {
       pauseFactor = 1;
       pauseEndNanos = Long.MIN_VALUE;
     }
     SnapshotFile newest = ports.snapshots().newest();
     long covered = newest == null ? 0 : newest.meta().lastIncluded().index();
-    if (!context.awaitsSnapshot() || stuckIndex <= covered) {
+    if (!context.state.awaitsSnapshot() || stuckIndex <= covered) {
       stuckIndex = Math.max(context.raft.commitIndex(), covered + 1);
     }
     boolean needsSpace = isStuck() && context.now() >= pauseEndNanos;
-    context.awaitsSnapshot(needsSpace && appliesFromMemory());
+    context.state.setAwaitsSnapshot(needsSpace && appliesFromMemory());
     if (isBlocked()) {
       ask(blockedIndex);
-    } else if (context.reportedFence() != null) {
+    } else if (context.state.reportedFence() != null) {
       comparison.unlessForked(() -> ask(context.raft.logBase().index()));
     } else if (needsSpace) {
       ask(stuckIndex);
@@ -137,7 +137,7 @@ final class SnapshotDemand {
 
   private void ask(long minIndex) {
     NodeId leader = context.raft.leader();
-    boolean idle = !isArriving.getAsBoolean() && !context.loadsState();
+    boolean idle = !isArriving.getAsBoolean() && !context.state.loadsState();
     if (idle && leader != null && !leader.equals(context.self())) {
       ports.transport().send(leader, new PeerMessage.SnapshotWanted(minIndex));
     }

@@ -75,7 +75,9 @@ final class SnapshotReceiving {
 
   /** Whether this node reaches the state at that index by applying its own log. */
   private boolean reachesByLog(long index) {
-    return !context.isFenced() && index <= context.raft.commitIndex() && !demand.unblocks(index);
+    return !context.state.isFenced()
+        && index <= context.raft.commitIndex()
+        && !demand.unblocks(index);
   }
 
   /** Answers a peer that offers a snapshot. */
@@ -91,18 +93,18 @@ final class SnapshotReceiving {
   /** Returns why the snapshot is not taken, or null if this node is now ready to store it. */
   private @Nullable SnapshotAnswer makeWayFor(NodeId from, long term, SnapshotFile file) {
     long index = file.meta().lastIncluded().index();
-    boolean fenced = context.isFenced();
-    if (context.isEnded() || inbox.failure() != null) {
+    boolean fenced = context.state.isFenced();
+    if (context.state.isEnded() || inbox.failure() != null) {
       return new SnapshotAnswer.Declined("stopping");
     } else if (term < context.raft.term()) {
       return new SnapshotAnswer.Declined("it is from an earlier term");
     } else if (reachesByLog(index)) {
       return new SnapshotAnswer.Have();
-    } else if (fenced && context.reportedFence() == null) {
+    } else if (fenced && context.state.reportedFence() == null) {
       return new SnapshotAnswer.Declined("the fence is being written");
     } else if (index < context.raft.logBase().index()) {
       return new SnapshotAnswer.Declined("the log begins after it");
-    } else if (context.loadsState() || !giveUpFor(from)) {
+    } else if (context.state.loadsState() || !giveUpFor(from)) {
       return new SnapshotAnswer.Declined("another snapshot is being stored");
     } else if (!snapshotter.hold()) {
       return new SnapshotAnswer.Declined("a snapshot is being written");
@@ -205,7 +207,7 @@ final class SnapshotReceiving {
     SnapshotMeta meta = durable.file().meta();
     arrived = durable.file();
     demand.onStored(context.now() - arrival.sinceNanos);
-    heals = context.reportedFence() != null;
+    heals = context.state.reportedFence() != null;
     if (heals) {
       heals = context.raft.restoreFenced(arrival.from, arrival.term, meta);
     } else if (demand.unblocks(meta.lastIncluded().index())) {
@@ -229,8 +231,8 @@ final class SnapshotReceiving {
       return;
     }
     Check.that(snapshotter.hold(), "no snapshot is written while one arrives");
-    context.loadsState(true);
-    context.replayTo(context.raft.commitIndex());
+    context.state.setLoadsState(true);
+    context.state.replayTo(context.raft.commitIndex());
     ports.machine().release();
     replicas.onRestored();
     ports
@@ -255,7 +257,7 @@ final class SnapshotReceiving {
 
   private void install(LogPosition position, StateImage image) {
     ports.machine().restore(image);
-    context.loadsState(false);
+    context.state.setLoadsState(false);
     snapshotter.deletes.onInstalled(heals);
     snapshotter.release();
     onRestored(position);
@@ -275,7 +277,7 @@ final class SnapshotReceiving {
         position.index());
     snapshotter.onRestored(position);
     replicas.onRestored();
-    context.replayTo(context.raft.commitIndex());
+    context.state.replayTo(context.raft.commitIndex());
     routers.onRestored(position);
   }
 

@@ -209,7 +209,7 @@ public final class SnapshotSending {
     catchUps.onSent(to, delivered);
     outgoing.source().close();
     context.wake();
-    if (context.isEnded()) {
+    if (context.state.isEnded()) {
       return;
     }
     if (!delivered && delivery.missingBytes() > 0) {
@@ -286,12 +286,12 @@ public final class SnapshotSending {
     if (underWay.isEmpty()) {
       return;
     }
-    long ledTerm = context.raft.isLeader() && !context.isEnded() ? context.raft.term() : -1;
+    long ledTerm = context.raft.isLeader() && !context.state.isEnded() ? context.raft.term() : -1;
     for (Map.Entry<NodeId, Outgoing> each : List.copyOf(underWay.entrySet())) {
       Outgoing outgoing = each.getValue();
       if (outgoing.asLeader()
           ? outgoing.term() != ledTerm || !context.members().isMember(each.getKey())
-          : context.isEnded()) {
+          : context.state.isEnded()) {
         ports.transport().abandonSnapshot(each.getKey());
       }
     }

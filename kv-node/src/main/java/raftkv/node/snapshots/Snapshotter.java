@@ -152,8 +152,8 @@ public final class Snapshotter {
 
   /** Takes a snapshot at the request of an operator. */
   public void begin(SnapshotRequest request, Consumer<Outcome<SnapshotFile>> answer) {
-    Fence fence = context.reportable();
-    if (fence != null && context.refusal() == null) {
+    Fence fence = context.state.reportable();
+    if (fence != null && context.state.refusal() == null) {
       answer.accept(Outcome.refused(fence.refusal()));
     } else if (waiters.admit(new PendingRequest<>(answer), request.deadlineNanos())) {
       obstacle = applied.isZero() ? "nothing is applied yet" : "a snapshot is being written";
@@ -238,7 +238,7 @@ public final class Snapshotter {
   /** Whether the disk needs the space of the log before a snapshot is due. */
   private boolean wouldMakeRoom() {
     long droppable = fileBytes() - ports.log().files().bytesAfter(applied.index());
-    return ports.values().budget().wantsShorterLog(droppable, context.isDiskFull());
+    return ports.values().budget().wantsShorterLog(droppable, context.state.isDiskFull());
   }
 
   /** Continues with the next step if possible. Called once a turn. */
@@ -247,7 +247,8 @@ public final class Snapshotter {
       maybeCapture();
     }
     maybeSave();
-    if (saving != null && (heapPressure() > 0.75 || context.isDiskFull() || mustReplaceDamage())) {
+    if (saving != null
+        && (heapPressure() > 0.75 || context.state.isDiskFull() || mustReplaceDamage())) {
       ports.snapshots().hurry();
     }
     retention.check();
@@ -287,7 +288,7 @@ public final class Snapshotter {
   }
 
   private void maybeCapture() {
-    if (isBusy() || !context.mayGiveResults() || context.now() < notBeforeNanos) {
+    if (isBusy() || !context.state.mayGiveResults() || context.now() < notBeforeNanos) {
       return;
     }
     SnapshotFile newest = ports.snapshots().newest();
@@ -331,7 +332,7 @@ public final class Snapshotter {
     if (captured == null) {
       return;
     }
-    if (!context.mayGiveResults()) {
+    if (!context.state.mayGiveResults()) {
       unconfirmed = null;
     } else if (replicas.isConfirmed(captured.state().index(), captured.state().hash())) {
       unconfirmed = null;
@@ -411,7 +412,7 @@ public final class Snapshotter {
 
   /** Refuses waiting requests because this replica is fenced or in doubt. */
   void onDiverged() {
-    Fence fence = context.reportable();
+    Fence fence = context.state.reportable();
     if (fence != null) {
       wanted = false;
       waiters.finishAll(Outcome.refused(fence.refusal()));

@@ -36,7 +36,7 @@ public final class CapacityWatch {
 
   /** Reacts to the beginning and the end of a shortage. Called once a turn. */
   public void check() {
-    Shortage before = context.shortage();
+    Shortage before = context.state.shortage();
     Shortage now = log.room(0) == LogCapacity.FREE ? null : shortage();
     if (now != null) {
       lastShortNanos = context.now();
@@ -80,14 +80,13 @@ public final class CapacityWatch {
   }
 
   private void change(@Nullable Shortage shortage) {
-    context.shortage(shortage);
-    context.updateAbilities();
+    context.state.setShortage(shortage);
     nextHandOverNanos = context.now();
   }
 
   /** Hands leadership over, and tries again while no peer can take it. */
   private void maybeHandOver() {
-    boolean due = context.isShort() && context.now() >= nextHandOverNanos;
+    boolean due = context.state.isShort() && context.now() >= nextHandOverNanos;
     if (due && context.raft.isLeader()) {
       nextHandOverNanos = context.now() + HAND_OVER_NANOS;
       context.raft.transferLeadership(null);

@@ -40,14 +40,14 @@ public final class DiskWatch {
   }
 
   public void persisted(long ticket) {
-    staysLate = ticket < newestTicket && context.isDiskHung() && isOverdue();
+    staysLate = ticket < newestTicket && context.state.isDiskHung() && isOverdue();
     isBusy = ticket < newestTicket;
     busySinceAwakeNanos = context.awakeNanos();
   }
 
   /** Whether the disk has taken too long for its current write, or has not recovered yet. */
   public boolean isLate() {
-    return !context.isShort() && (staysLate || isOverdue());
+    return !context.state.isShort() && (staysLate || isOverdue());
   }
 
   private boolean isOverdue() {
@@ -66,17 +66,15 @@ public final class DiskWatch {
         LOG.warn("the disk answers again {}", place());
       }
       reported = false;
-      if (context.isDiskHung()) {
-        context.diskHangs(false);
-        context.updateAbilities();
+      if (context.state.isDiskHung()) {
+        context.state.setDiskHung(false);
       }
       return;
     }
-    if (!context.isDiskHung() && isAnyPeerAhead()) {
+    if (!context.state.isDiskHung() && isAnyPeerAhead()) {
       LOG.warn("disk hangs for {}: giving up leadership until it responds {}", age(), place());
       reported = true;
-      context.diskHangs(true);
-      context.updateAbilities();
+      context.state.setDiskHung(true);
       context.raft.transferLeadership(null);
     } else if (!reported) {
       LOG.warn("disk hangs for {}, but no peer is known to have a faster disk {}", age(), place());

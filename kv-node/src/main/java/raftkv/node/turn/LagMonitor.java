@@ -50,7 +50,7 @@ public final class LagMonitor {
 
   /** A node that cannot append to its log does not catch up, and serves what it has. */
   public boolean holdsStaleReads() {
-    return !hasCaughtUp && !context.isShort() && context.now() < leaderlessNanos;
+    return !hasCaughtUp && !context.state.isShort() && context.now() < leaderlessNanos;
   }
 
   /** Whether stale reads wait for a leader that was heard, even if it is silent at the moment. */

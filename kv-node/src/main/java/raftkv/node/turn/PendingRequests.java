@@ -57,7 +57,7 @@ public final class PendingRequests<T, R extends PendingRequest<T>> {
    * @return false if the request was refused, and so has its answer
    */
   public boolean admit(R request, long deadlineNanos) {
-    Refusal closed = context.refusal();
+    Refusal closed = context.state.refusal();
     if (closed != null || limit.used >= limit.max) {
       request.answer(Outcome.refused(closed != null ? closed : limit.overloaded));
       return false;

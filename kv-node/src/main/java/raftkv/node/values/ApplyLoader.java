@@ -94,7 +94,7 @@ public final class ApplyLoader {
       loaded = new LinkedHashMap<>();
       prefetch(unapplied, wanted);
     }
-    context.awaitsValues(true);
+    context.state.setAwaitsValues(true);
     Pause begun = new Pause();
     begun.missing.addAll(missing);
     pause = begun;
@@ -179,7 +179,7 @@ public final class ApplyLoader {
 
   private void resume() {
     pause = null;
-    context.awaitsValues(false);
+    context.state.setAwaitsValues(false);
   }
 
   /** Whether apply has been paused for so long that another node should lead. */

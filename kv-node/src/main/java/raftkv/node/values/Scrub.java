@@ -131,7 +131,7 @@ final class Scrub {
   }
 
   private void verifyValues(int ofState, ValueIndex.Cursor from) {
-    if (ofState != state || context.loadsState() || context.isFenced()) {
+    if (ofState != state || context.state.loadsState() || context.state.isFenced()) {
       restartAfter(RETRY_NANOS);
     } else if (!worker.hasIndex() || machine.storedValueBytes() == 0) {
       verifyFiles();
@@ -181,7 +181,7 @@ final class Scrub {
     passes += to.isAtEnd() ? 1 : 0;
     continueWith(to.isAtEnd() ? this::verifyFiles : () -> verifyValues(ofState, to), step.cost);
     Fence mismatch = step.mismatch;
-    if (mismatch != null && !context.isFenced()) {
+    if (mismatch != null && !context.state.isFenced()) {
       LOG.error(
           "the scrub found an entry that does not match its hash: check this machine's RAM node={}",
           context.self());

@@ -138,7 +138,7 @@ final class ValueFetcher {
     // The blocked entry is committed, so a log that contains it has the same entries before it.
     long blocked = machine.appliedIndex() + 1;
     LogReader log = LogReader.of(context.raft);
-    while (lookups.hasNext() && context.awaitsValues() && blocked > log.base().index()) {
+    while (lookups.hasNext() && context.state.awaitsValues() && blocked > log.base().index()) {
       LogLookup next = lookups.next();
       long revision = next.value.version().revision();
       if (revision < blocked

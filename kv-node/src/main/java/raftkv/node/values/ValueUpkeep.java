@@ -78,11 +78,11 @@ final class ValueUpkeep {
   /** Applying a command does this too, but a full or idle node applies none. */
   private void releaseHistory() {
     boolean held = ports.machine().releaseHistory(checksWhileHeld >= CHECKS_FOR_WATCHES);
-    checksWhileHeld = held && context.isDiskFull() ? checksWhileHeld + 1 : 0;
+    checksWhileHeld = held && context.state.isDiskFull() ? checksWhileHeld + 1 : 0;
   }
 
   private boolean isReplayed() {
-    return ports.machine().appliedIndex() >= context.replayTarget();
+    return ports.machine().appliedIndex() >= context.state.replayTarget();
   }
 
   /**
@@ -93,7 +93,7 @@ final class ValueUpkeep {
     if (disk.isTight() && ports.snapshots().previous() != null) {
       ports.snapshots().trim();
     }
-    boolean full = context.isDiskFull();
+    boolean full = context.state.isDiskFull();
     long live = ports.machine().storedValueBytes();
     long garbage =
         ports.values().fileBytes()

@@ -44,7 +44,8 @@ final class ValueWorker {
 
   /** Whether {@link #withIndex} may be called. */
   boolean hasIndex() {
-    return FormatLevel.of(ports.machine().level()).storesValuesOnDisk() && !context.loadsState();
+    return FormatLevel.of(ports.machine().level()).storesValuesOnDisk()
+        && !context.state.loadsState();
   }
 
   /** Runs the task on a capture of the state, which is held only for that long. */

@@ -58,15 +58,15 @@ public final class Values implements ValueCheck {
 
   /** Called at the end of each turn, after watches have read the turn's values. */
   public void check() {
-    if (context.loadsState()) {
+    if (context.state.loadsState()) {
       loader.reset();
       repair.reset();
       scrub.reset();
     }
     upkeep.check();
-    if (!context.isEnded()) {
+    if (!context.state.isEnded()) {
       proposals.check();
-      context.applyStalls(loader.stalls() || proposals.stalls());
+      context.state.setApplyStalls(loader.stalls() || proposals.stalls());
       repair.check();
       scrub.check();
       server.check();

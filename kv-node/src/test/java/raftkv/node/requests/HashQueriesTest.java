@@ -13,6 +13,7 @@ import raftkv.node.integrity.HashRing;
 import raftkv.node.turn.IndexWaiters;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodeState;
 import raftkv.ports.EntryCodec;
 import raftkv.raft.Bytes;
 import raftkv.raft.DurableState;
@@ -49,7 +50,7 @@ class HashQueriesTest {
   void nodeThatStillReplaysIsNotReady() {
     machine.apply(codec.encode(new LogPosition(1, 1), EntryKind.NOOP, Bytes.EMPTY));
 
-    assertThat(hashAtItsDeadline(0)).isEqualTo(Outcome.refused(NodeContext.REPLAYING.refusal()));
+    assertThat(hashAtItsDeadline(0)).isEqualTo(Outcome.refused(NodeState.REPLAYING.refusal()));
   }
 
   @Test

@@ -17,19 +17,16 @@ import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.EntryCodec;
 import raftkv.raft.Bytes;
-import raftkv.raft.ClusterId;
 import raftkv.raft.DurableState;
 import raftkv.raft.EntryKind;
 import raftkv.raft.Envelope;
 import raftkv.raft.LogPosition;
-import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.RaftNode;
 import raftkv.raft.ReadOutcome;
 import raftkv.raft.Ready;
-import raftkv.raft.SnapshotMeta;
 import raftkv.raft.Write;
 import raftkv.raft.Xoshiro256;
 import raftkv.state.KvStateMachine;
@@ -182,15 +179,14 @@ class ReadRouterTest {
     assertThat(context.requestLimit.used()).isZero();
   }
 
-  /** The state is not fresh while the state machine lacks entries that the core has received. */
+  /** The state is not fresh while the state machine lacks entries up to the read index. */
   @Test
-  void refusesABoundedStaleReadUntilTheSnapshotIsRestored() {
+  void refusesABoundedStaleReadUntilAReadIndexIsApplied() {
     leaderIsHeard();
     turn();
-    Membership membership = new Membership(new ClusterId(1, 2), List.of());
-    raft.snapshotArrived(LEADER, 1, new SnapshotMeta(new LogPosition(5, 1), membership));
-    leaderSays(new RaftMessage.AppendEntries(new LogPosition(5, 1), List.of(), 5, 2, 0, false));
-    assertThat(raft.view().freshAsOfNanos()).isNotNegative();
+    read(100);
+    leaderSays(new RaftMessage.ReadIndexReply(questions(turn()).get(0).question(), 5));
+    turn();
 
     assertThat(readStale().get()).isEqualTo(Outcome.refused(Refusal.tooStale(-1)));
 

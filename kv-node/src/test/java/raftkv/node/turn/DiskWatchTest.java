@@ -128,7 +128,7 @@ class DiskWatchTest {
       }
       watch.check();
 
-      assertThat(context.isDiskHung())
+      assertThat(context.state.isDiskHung())
           .as("at write %d", ticket)
           .isEqualTo(ticket > 11 && ticket < 62);
     }

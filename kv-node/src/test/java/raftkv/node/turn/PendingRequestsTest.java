@@ -50,7 +50,7 @@ class PendingRequestsTest {
 
   @Test
   void endedNodeAdmitsNothing() {
-    context.end();
+    context.state.end();
 
     assertThat(table.admit(request("a"), 10)).isFalse();
 

@@ -9,59 +9,6 @@ class ProcessPausesTest {
 
   private final ProcessPauses pauses = new ProcessPauses();
 
-  @Test
-  void withoutPausesTheStateIsAsFreshAsTheMessages() {
-    turns(1_000, 1_050, 1_100);
-
-    assertThat(pauses.certain(1_100 * MILLI)).isEqualTo(1_100 * MILLI);
-  }
-
-  @Test
-  void messagesRightAfterAPauseMayBeFromBeforeIt() {
-    turns(1_000, 1_050, 5_000, 5_010);
-
-    assertThat(pauses.certain(5_000 * MILLI)).isEqualTo(1_050 * MILLI);
-    assertThat(pauses.certain(5_010 * MILLI)).isEqualTo(1_050 * MILLI);
-    assertThat(pauses.certain(1_000 * MILLI)).isEqualTo(1_000 * MILLI);
-  }
-
-  @Test
-  void laterMessagesAreFresh() {
-    turns(1_000, 1_050, 5_000, 5_050);
-
-    assertThat(pauses.certain(5_050 * MILLI)).isEqualTo(5_050 * MILLI);
-  }
-
-  @Test
-  void twoConsecutivePausesCountAsOne() {
-    turns(1_000, 1_050, 5_000, 5_010, 7_000);
-
-    assertThat(pauses.certain(7_000 * MILLI)).isEqualTo(1_050 * MILLI);
-  }
-
-  /** The state has been fresh after the first pause at the latest. */
-  @Test
-  void anEarlierPauseIsRememberedDuringTheNext() {
-    turns(1_000, 1_050, 5_000, 5_010, 5_050, 9_000);
-
-    assertThat(pauses.certain(5_010 * MILLI)).isEqualTo(1_050 * MILLI);
-    assertThat(pauses.certain(5_030 * MILLI)).isEqualTo(5_030 * MILLI);
-    assertThat(pauses.certain(9_000 * MILLI)).isEqualTo(5_050 * MILLI);
-  }
-
-  @Test
-  void mergingPausesNeverMakesTheStateFresher() {
-    turns(0, 50);
-    for (long i = 1; i <= 100; i++) {
-      turns(1_000 * i, 1_000 * i + 50);
-    }
-
-    for (long i = 1; i <= 100; i++) {
-      assertThat(pauses.certain(1_000 * i * MILLI)).isLessThanOrEqualTo((1_000 * i - 950) * MILLI);
-    }
-    assertThat(pauses.certain(100_000 * MILLI)).isEqualTo(99_050 * MILLI);
-  }
-
   /** A long time between two turns is no pause if the loop wakes on time. */
   @Test
   void countsOnlyTimeInWhichATurnWasDue() {

@@ -80,12 +80,12 @@ enum EtcdErrors {
   }
 
   /**
-   * The error for the "hasleader" metadata. A node that has had no leader since its start may only
-   * be the first to return after an outage. etcd accepts no clients in that state, so they keep
+   * The error for the "hasleader" metadata. A node that has not served since its start may only be
+   * the first to return after an outage. etcd accepts no clients in that state, so they keep
    * trying. This node turns them away with an error after which they do the same.
    */
-  static StatusRuntimeException leaderless(boolean hadLeader, boolean hasStarted) {
-    StatusRuntimeException error = (hadLeader ? NO_LEADER : STARTING).status();
+  static StatusRuntimeException leaderless(boolean hasServed, boolean hasStarted) {
+    StatusRuntimeException error = (hasServed ? NO_LEADER : STARTING).status();
     // The usual details would claim that a started call had no effect.
     return hasStarted ? error.getStatus().asRuntimeException() : error;
   }

@@ -23,7 +23,7 @@ public final class KvServices {
     LeaderGuard guard =
         LeaderGuard.of(
             node,
-            (hadLeader, hasStarted) ->
+            (hasServed, hasStarted) ->
                 shared.errors().of(Refusal.noLeader(), node.requests()::header));
     return new ApiServer.Api(
         List.of(

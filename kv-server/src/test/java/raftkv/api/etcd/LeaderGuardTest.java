@@ -19,6 +19,7 @@ import raftkv.api.LeaderGuard;
 import raftkv.errors.Refusal;
 import raftkv.net.inbound.AbortableCalls;
 import raftkv.node.VirtualTime;
+import raftkv.node.contract.Requests.Contact;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.WatchGrpc;
@@ -30,9 +31,7 @@ class LeaderGuardTest {
   private static final String STARTING = "UNAVAILABLE: etcdserver: server is starting";
 
   private final VirtualTime time = new VirtualTime();
-  private boolean hasLeader = true;
-  private LeaderGuard guard =
-      new LeaderGuard(time.new Loop(), 300_000_000L, () -> hasLeader, EtcdErrors::leaderless);
+  private final LeaderGuard guard = new LeaderGuard(time.new Loop(), EtcdErrors::leaderless);
 
   static Stream<MethodDescriptor<?, ?>> longLived() {
     return Stream.of(
@@ -45,15 +44,13 @@ class LeaderGuardTest {
 
   @ParameterizedTest
   @MethodSource("longLived")
-  void longLivedCallSurvivesAnElectionButNotAPartition(MethodDescriptor<?, ?> method) {
+  void longLivedCallEndsWhenTheNodeLosesContact(MethodDescriptor<?, ?> method) {
     Recorded<?, ?> call = new Recorded<>(method, true);
     Recorded<?, ?> plain = new Recorded<>(method, false);
-    pass(2_000, false);
-    pass(1_000, true);
-    pass(2_000, false);
+    report(Contact.PRESENT);
     assertThat(call.events).containsExactly("started");
 
-    pass(1_500, false);
+    report(Contact.LOST);
     call.listener.onHalfClose();
     call.listener.onCancel();
 
@@ -63,16 +60,16 @@ class LeaderGuardTest {
 
   @ParameterizedTest
   @MethodSource("longLived")
-  void nodeSaysThatItIsStartingUntilItHasHadALeader(MethodDescriptor<?, ?> method) {
+  void nodeSaysThatItIsStartingUntilItHasServed(MethodDescriptor<?, ?> method) {
     Recorded<?, ?> early = new Recorded<>(method, true);
-    pass(40_000, false);
+    report(Contact.NEVER_MADE);
 
     assertThat(early.events).containsExactly("started", STARTING, "cancelled");
     assertThat(new Recorded<>(method, true).events).containsExactly(STARTING);
 
-    pass(500, true);
+    report(Contact.PRESENT);
     Recorded<?, ?> late = new Recorded<>(method, true);
-    pass(3_500, false);
+    report(Contact.LOST);
 
     assertThat(late.events).containsExactly("started", NO_LEADER, "cancelled");
   }
@@ -97,68 +94,38 @@ class LeaderGuardTest {
   }
 
   @Test
-  void graceGrowsWithTheElectionTimeout() {
-    guard =
-        new LeaderGuard(time.new Loop(), 5_000_000_000L, () -> hasLeader, EtcdErrors::leaderless);
-    pass(500, true);
-    Recorded<?, ?> watch = new Recorded<>(WatchGrpc.getWatchMethod(), true);
-    pass(14_000, false);
-    assertThat(watch.events).containsExactly("started");
-
-    pass(1_500, false);
-    assertThat(watch.events).containsExactly("started", NO_LEADER, "cancelled");
-  }
-
-  @Test
   void newCallIsRefusedButAWriteInFlightIsNot() {
-    pass(500, true);
+    report(Contact.PRESENT);
     Recorded<?, ?> inFlight = new Recorded<>(KVGrpc.getPutMethod(), true);
-    pass(5_000, false);
+    report(Contact.LOST);
 
     assertThat(inFlight.events).containsExactly("started");
     assertThat(new Recorded<>(KVGrpc.getPutMethod(), true).events).containsExactly(NO_LEADER);
   }
 
   @Test
-  void watchThatArrivesDuringAnElectionIsServed() {
-    pass(500, false);
-    Recorded<?, ?> watch = new Recorded<>(WatchGrpc.getWatchMethod(), true);
-    pass(5_000, true);
-
-    assertThat(watch.events).containsExactly("started");
-  }
-
-  @Test
   void streamThatItsHandlerHasClosedIsLeftAlone() {
     Recorded<?, ?> watch = new Recorded<>(WatchGrpc.getWatchMethod(), true);
     watch.listener.onHalfClose();
-    pass(5_000, false);
+    report(Contact.LOST);
 
     assertThat(watch.events).containsExactly("started", "OK: null");
   }
 
   @Test
-  void removedNodeLeavesTheRefusalToItsHandlers() {
-    guard.setSuspended(true);
-    pass(5_000, false);
-
-    assertThat(new Recorded<>(WatchGrpc.getWatchMethod(), true).events).containsExactly("started");
-  }
-
-  @Test
   void allOfManyStreamsEnd() {
-    pass(500, true);
+    report(Contact.PRESENT);
     var calls =
         Stream.generate(() -> new Recorded<>(WatchGrpc.getWatchMethod(), true)).limit(600).toList();
 
-    pass(3_100, false);
+    report(Contact.LOST);
 
     assertThat(calls).allMatch(call -> call.events.contains(NO_LEADER));
   }
 
-  private void pass(long millis, boolean withLeader) {
-    hasLeader = withLeader;
-    time.pass(millis * MILLI);
+  private void report(Contact contact) {
+    guard.onContact(contact);
+    time.pass(MILLI);
   }
 
   /** A call through the guard, whose handler still tries to respond when it is cancelled. */

@@ -256,6 +256,10 @@ public final class BusyCluster {
     return status;
   }
 
+  long nowNanos() {
+    return timeline.nowNanos();
+  }
+
   SimNode node(int node) {
     return nodes.get(node - 1);
   }

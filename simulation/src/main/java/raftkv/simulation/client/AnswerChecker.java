@@ -39,7 +39,10 @@ public final class AnswerChecker {
   private static final String REAL_TIME = "real time";
   private static final String STALENESS = "staleness";
   private static final String ANSWERS = "answers are in the log";
-  private static final long DRIFT_NANOS = 200 * Timeline.MILLI;
+
+  /** A node's clock is slow by less than one part in this many. */
+  private static final long DRIFT_PARTS = 16;
+
   private static final long MAX_STEPS = 2_000_000;
 
   private final Timeline timeline;
@@ -200,11 +203,8 @@ public final class AnswerChecker {
     acknowledgedIndex = Math.max(acknowledgedIndex, index);
   }
 
-  /**
-   * Checks that a stale read was answered from a state no older than requested, with a tolerance
-   * for clock drift.
-   */
-  void staleReadAnswered(NodeId node, long index, long minIndex, long asOfNanos) {
+  /** Checks that a stale read was answered from a state that the node may show. */
+  void staleReadAnswered(NodeId node, long index, long minIndex) {
     if (index < checker.committed().knownAtStart(node)) {
       throw violations.violated(
           STALENESS,
@@ -223,11 +223,24 @@ public final class AnswerChecker {
           ("node " + node + " answered a stale read from " + index)
               + (", but " + whole + " was committed when its data was new"));
     }
-    CommittedLog.Item missed = checker.committed().at(index + 1);
-    boolean tooOld = missed != null && missed.sinceNanos() < asOfNanos - DRIFT_NANOS;
-    if (index < minIndex || tooOld) {
+    if (index < minIndex) {
       throw violations.violated(
           STALENESS, "a stale read saw " + index + ", but requested was at least " + minIndex);
+    }
+  }
+
+  /** Checks a read's bound on staleness against real time, with a tolerance for clock drift. */
+  void boundedReadAnswered(SentRequest asked, long index, long boundNanos) {
+    CommittedLog.Item missed = checker.committed().at(index + 1);
+    long ageNanos = missed == null ? 0 : asked.sinceNanos - missed.sinceNanos();
+    if (ageNanos > boundNanos + boundNanos / DRIFT_PARTS) {
+      throw violations.violated(
+          STALENESS,
+          ("a read with a bound of "
+                  + boundNanos / Timeline.MILLI
+                  + " ms missed entry "
+                  + (index + 1))
+              + (", which was committed " + ageNanos / Timeline.MILLI + " ms before it was sent"));
     }
   }
 

@@ -286,7 +286,7 @@ public final class ClientNetwork {
     Reply.Answered answered(Object result) {
       NodeHeader header = requests.header();
       long index = result instanceof KvAnswer.Result write ? write.index() : header.appliedIndex();
-      return new Reply.Answered(Reply.sighting(header), result, index, timeline.baseNanos());
+      return new Reply.Answered(Reply.sighting(header), result, index);
     }
 
     /** The other simulated clients use kv-client's rules. */

@@ -1,5 +1,6 @@
 package raftkv.simulation.client;
 
+import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestKind;
@@ -19,7 +20,9 @@ import raftkv.state.model.RangeResult;
 
 /** The reads of one client. */
 final class ClientReads {
-  private static final long MAX_STALENESS_NANOS = 2 * Timeline.SECOND;
+  /** Below, near and above the interval at which a node dates its state. */
+  private static final List<Long> BOUNDS_MILLIS = List.of(10L, 300L, 2_000L);
+
   private static final Call LOOK = new Call.Get();
   private static final KeyRange ALL = KeyRange.prefix(Bytes.EMPTY);
   private static final RangeQuery FIRST_PAGE = RangeQuery.page(ALL, 16, false, false);
@@ -75,6 +78,9 @@ final class ClientReads {
     /** Half of the stale reads require the state after the last known write. */
     private final long minIndex;
 
+    private final long boundNanos =
+        BOUNDS_MILLIS.get((int) (request % BOUNDS_MILLIS.size())) * Timeline.MILLI;
+
     Read(String key, Kind kind, RangeQuery query) {
       this.kind = kind;
       this.query = query;
@@ -103,7 +109,7 @@ final class ClientReads {
 
     private ReadRequest.Consistency consistency() {
       return kind == Kind.STALE
-          ? new ReadRequest.Stale(minIndex, MAX_STALENESS_NANOS)
+          ? new ReadRequest.Stale(minIndex, boundNanos)
           : new ReadRequest.Linearizable();
     }
 
@@ -121,8 +127,8 @@ final class ClientReads {
       if (kind == Kind.STALE) {
         client.shared().eventCounts().count(EventCounts.Kind.STALE_READ);
         NodeId node = new NodeId(answer.sighting().nodeId());
-        answers.staleReadAnswered(
-            node, answer.index(), minIndex, answer.decidedNanos() - MAX_STALENESS_NANOS);
+        answers.staleReadAnswered(node, answer.index(), minIndex);
+        answers.boundedReadAnswered(asked, answer.index(), boundNanos);
         answers.done();
         return;
       }

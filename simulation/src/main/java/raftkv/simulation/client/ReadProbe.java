@@ -56,7 +56,7 @@ public final class ReadProbe {
         node,
         new ReadRequest.Stale(0, 0),
         answer -> {
-          answers.staleReadAnswered(node, answer.index(), 0, 0);
+          answers.staleReadAnswered(node, answer.index(), 0);
           answered.run();
         });
   }

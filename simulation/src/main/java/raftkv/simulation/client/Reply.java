@@ -20,12 +20,10 @@ sealed interface Reply {
    *
    * @param result the state machine's answer to a write, or what a read saw
    * @param index the index of the write, or of the state that a read saw
-   * @param decidedNanos when the node began the turn that answered
    */
-  record Answered(Sighting sighting, Object result, long index, long decidedNanos)
-      implements Reply {
+  record Answered(Sighting sighting, Object result, long index) implements Reply {
     Answered with(Object other) {
-      return new Answered(sighting, other, index, decidedNanos);
+      return new Answered(sighting, other, index);
     }
   }
 

@@ -23,6 +23,9 @@ final class Link {
   /** Until when the link transmits what was sent so far. */
   long busyUntilNanos;
 
+  /** Added to the latency of each message. */
+  long delayNanos;
+
   /** An attempt to connect is scheduled. */
   boolean dialling;
 

@@ -101,11 +101,17 @@ public final class SimNetwork {
     links[from][to].cut = true;
   }
 
-  /** Ends all cuts. */
+  /** Makes the delay from one node to another jump by that much, until {@link #heal}. */
+  public void delay(int from, int to, long nanos) {
+    links[from][to].delayNanos = nanos;
+  }
+
+  /** Ends all cuts and delays. */
   public void heal() {
     for (Link[] row : links) {
       for (Link link : row) {
         link.cut = false;
+        link.delayNanos = 0;
       }
     }
   }
@@ -381,7 +387,7 @@ public final class SimNetwork {
   }
 
   private long drawArrival(Link link, long transmissionNanos) {
-    long arrival = transmit(link, transmissionNanos) + faults.latencyNanos();
+    long arrival = transmit(link, transmissionNanos) + faults.latencyNanos() + link.delayNanos;
     if (faults.reorders()) {
       return arrival + faults.delayNanos();
     }

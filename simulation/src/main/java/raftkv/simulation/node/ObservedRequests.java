@@ -122,6 +122,11 @@ public final class ObservedRequests implements Requests {
   }
 
   @Override
+  public void onContact(Consumer<Contact> listener) {
+    node.onContact(listener);
+  }
+
+  @Override
   public void status(Consumer<NodeStatus> answer) {
     node.status(answer);
   }

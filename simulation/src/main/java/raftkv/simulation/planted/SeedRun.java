@@ -9,10 +9,12 @@ import raftkv.simulation.RunResult;
 import raftkv.simulation.Scenario;
 import raftkv.simulation.SimWorld;
 import raftkv.simulation.busy.DeafCandidateCheck;
+import raftkv.simulation.busy.DelayJumpCheck;
 import raftkv.simulation.busy.DeposedLeaderCheck;
 import raftkv.simulation.busy.PartnerCheck;
 import raftkv.simulation.busy.PowerCutCheck;
 import raftkv.simulation.busy.PromptnessCheck;
+import raftkv.simulation.busy.ReadLivenessCheck;
 import raftkv.simulation.busy.RestartedFollowerCheck;
 import raftkv.simulation.busy.SilentLeaderCheck;
 import raftkv.simulation.busy.StalledRenewalsCheck;
@@ -43,7 +45,10 @@ public final class SeedRun {
           DeafCandidateCheck::run,
           PartnerCheck::holderIsCutOff,
           PartnerCheck::holderRestarts,
-          PartnerCheck::disksHang);
+          PartnerCheck::disksHang,
+          DelayJumpCheck::run,
+          ReadLivenessCheck::diskHangs,
+          ReadLivenessCheck::voterIsFarBehind);
 
   private SeedRun() {}
 

@@ -40,6 +40,8 @@ public enum TraceEvent {
   LINK_DOWN("node {n} lost its link to {1}"),
   /** A cut in one direction. */
   CUT("messages from {n} to {1} are dropped"),
+  /** A jump of the delay in one direction. */
+  DELAYED("messages from {n} to {1} take {2} ms longer"),
   /** A long fault in one direction. */
   SILENCE("messages to or from node {n} are dropped (to the node: {1})"),
   /** A bit will flip in memory. */
