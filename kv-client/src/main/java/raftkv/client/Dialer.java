@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *   no better than the current                                   trouble, and handshakes add to it
  * </pre>
  *
- * <p>The first attempt after the endpoint has served may try all records of its name. Each later
- * one tries the record whose turn it is. Owned by the loop.
+ * <p>The first attempt after a successful one may try all records of its name. Each later one tries
+ * the record whose turn it is. Owned by the loop.
  */
 final class Dialer {
   private static final long MIN_PAUSE_NANOS = 4_000_000L;
@@ -45,7 +45,7 @@ final class Dialer {
 
   private @Nullable InetAddress responded;
 
-  /** Since the endpoint last served. */
+  /** Since the last one that succeeded. */
   private long attempts;
 
   private long lastNanos;
@@ -117,6 +117,11 @@ final class Dialer {
 
   void onResponse(InetAddress record) {
     responded = record;
+  }
+
+  /** Notes the first response to a call on a connection. */
+  void onFirstCall() {
+    attempts = 0;
   }
 
   /** Notes that an attempt has reached a node, but may not have improved anything. */

@@ -70,6 +70,10 @@ final class Endpoint {
   private boolean stalled;
 
   private boolean wantsAnotherNode;
+
+  /** Whether {@link #tryAnotherNode} was called since the last check. */
+  private boolean wasRefused;
+
   private long usedUntilNanos;
   private boolean closed;
 
@@ -104,7 +108,7 @@ final class Endpoint {
     return known;
   }
 
-  boolean isCurrent(NodeChannel connection) {
+  boolean isCurrent(@Nullable NodeChannel connection) {
     return connection == current;
   }
 
@@ -143,11 +147,12 @@ final class Endpoint {
   }
 
   /**
-   * Tries one new connection for later calls, because a node that serves has refused a call that
-   * another node may accept. Open streams stay where they are.
+   * Tries one new connection, because a node that serves has refused a call that another node may
+   * accept. The streams move too, because only the current connection is checked.
    */
   void tryAnotherNode() {
     wantsAnotherNode = true;
+    wasRefused = true;
     dials.fireBy(dialer.nextNanos(lastAttempt));
   }
 
@@ -191,9 +196,10 @@ final class Endpoint {
 
   private void onChecked(NodeChannel connection, Health result) {
     if (connection == current && isInUse()) {
-      if (result == Health.SERVING) {
+      if (result == Health.SERVING && !wasRefused) {
         dialer.onServing();
       }
+      wasRefused = false;
       onHealth(result);
     }
   }
@@ -277,17 +283,14 @@ final class Endpoint {
       lastAttempt = Dialer.Last.FAILED;
     }
     dials.fireBy(dialer.nextNanos(lastAttempt));
-    boolean isBetter = found.compareTo(health) > 0;
-    if (!isBetter && found != Health.SERVING) {
+    if (found.compareTo(health) <= 0 && found != Health.SERVING) {
       candidate.close();
       return;
     }
     engine.trace(this + ": continuing on a new connection");
     replaceCurrent(candidate);
-    if (isBetter) {
-      onHealth(found);
-      moveTo(this);
-    }
+    onHealth(found);
+    moveTo(this);
   }
 
   private void replaceCurrent(NodeChannel next) {
@@ -296,6 +299,7 @@ final class Endpoint {
     if (old == null) {
       return;
     }
+    engine.leaders().onReconnect(engine.numberOf(this));
     old.retire();
     retired.add(old);
     retired.removeIf(NodeChannel::hasEnded);

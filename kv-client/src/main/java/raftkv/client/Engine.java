@@ -249,8 +249,11 @@ final class Engine implements AutoCloseable {
     return SharedTimer.pauseFor(pending.size(), pause);
   }
 
-  /** Learns who leads from the header of a response. */
-  void learn(int endpoint, ResponseHeader header) {
+  /**
+   * Learns who leads from the header of a response. A retired connection says nothing about the
+   * node that its endpoint reaches now.
+   */
+  void learn(int endpoint, NodeChannel connection, ResponseHeader header) {
     leaders.heard(endpoint);
     if (header.getNodeId() != 0) {
       seenIndex.onResponse(header.getAppliedIndex());
@@ -258,7 +261,8 @@ final class Engine implements AutoCloseable {
     if (discovery != null) {
       discovery.onConfigurationIndex(header.getConfigurationIndex());
     }
-    if (leaders.knows(endpoint, header.getNodeId(), header.getTerm(), header.getLeaderId())) {
+    if (!node(endpoint).isCurrent(connection)
+        || leaders.knows(endpoint, header.getNodeId(), header.getTerm(), header.getLeaderId())) {
       return;
     }
     learn(
@@ -270,12 +274,14 @@ final class Engine implements AutoCloseable {
             header.getLeaderEndpoint()));
   }
 
-  /** Learns who leads from a refusal. */
-  void learn(int endpoint, ErrorReader.ParsedError error) {
+  /** The same for a refusal. The connection is null if the call was never sent. */
+  void learn(int endpoint, @Nullable NodeChannel connection, ErrorReader.ParsedError error) {
     if (discovery != null) {
       discovery.onConfigurationIndex(error.number("configuration_index"));
     }
-    learn(endpoint, error.sighting());
+    if (node(endpoint).isCurrent(connection)) {
+      learn(endpoint, error.sighting());
+    }
   }
 
   private void learn(int endpoint, @Nullable Sighting sighting) {

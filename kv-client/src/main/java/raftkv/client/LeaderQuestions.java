@@ -61,13 +61,11 @@ final class LeaderQuestions {
     read(
         connection,
         header -> {
-          // A retired connection says nothing about the node that the endpoint reaches now.
-          if (node.isCurrent(connection)) {
-            engine.learn(endpoint, header);
-          }
+          engine.learn(endpoint, connection, header);
           node.onRead(connection, true);
         },
         (error, stalled) -> {
+          engine.learn(endpoint, connection, error);
           onError(endpoint, token, error);
           if (stalled) {
             node.onRead(connection, false);
@@ -127,7 +125,6 @@ final class LeaderQuestions {
   private void onError(int endpoint, Token sent, ParsedError error) {
     Endpoint node = engine.node(endpoint);
     engine.trace(node + " does not know who leads: " + error.failure().text());
-    engine.learn(endpoint, error);
     // The silent node will not report that the token has expired.
     if (engine.login().renewals().renewAfter(sent, error.failure().reason())) {
       long deadlineNanos = engine.loop().nowNanos() + TIMEOUT_NANOS;

@@ -158,6 +158,11 @@ final class LineStore implements WaitingLine.Store {
     }
 
     @Override
+    public boolean waitsForRoom() {
+      return false;
+    }
+
+    @Override
     public void failed(KvException why) {
       if (why.isTransient() || why.reason().equals(KvException.COMPACTED)) {
         interrupted.run();

@@ -50,10 +50,12 @@ final class NodeChannel {
 
   private final String name;
   private final ClientLoop loop;
+  private final Dialer dialer;
   private final HandshakeMonitor handshakes;
   private final ManagedChannel channel;
   private @Nullable Pipeline pipeline;
   private long receivedBytes;
+  private boolean hasAnswered;
 
   /** Why calls cannot be sent once the connection is spent. */
   private volatile Status failure = Status.UNAVAILABLE.withDescription("the connection has ended");
@@ -73,6 +75,7 @@ final class NodeChannel {
       Dialer dialer) {
     name = address.toString();
     this.loop = loop;
+    this.dialer = dialer;
     this.handshakes = new HandshakeMonitor(tls);
     NettyChannelBuilder builder =
         NodeResolver.attemptTo(
@@ -87,7 +90,7 @@ final class NodeChannel {
             .directExecutor()
             .disableRetry()
             .eventLoopGroup(loop.group())
-            .channelFactory(() -> newSocket(dialer))
+            .channelFactory(this::newSocket)
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .maxInboundMessageSize(MAX_MESSAGE_BYTES)
             .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
@@ -96,9 +99,9 @@ final class NodeChannel {
     channel.notifyWhenStateChanged(ConnectivityState.IDLE, this::endIfSpent);
   }
 
-  private Channel newSocket(Dialer dialer) {
+  private Channel newSocket() {
     Channel socket = handshakes.newChannel();
-    socket.pipeline().addFirst(new Traffic(dialer));
+    socket.pipeline().addFirst(new Traffic());
     return socket;
   }
 
@@ -231,12 +234,6 @@ final class NodeChannel {
 
   /** Sees where a socket connects to, and how much it receives. */
   private final class Traffic extends ChannelDuplexHandler {
-    private final Dialer dialer;
-
-    Traffic(Dialer dialer) {
-      this.dialer = dialer;
-    }
-
     @Override
     public void connect(
         ChannelHandlerContext context,
@@ -271,6 +268,10 @@ final class NodeChannel {
     @Override
     public void onMessage(A message) {
       answer = message;
+      if (!hasAnswered) {
+        hasAnswered = true;
+        dialer.onFirstCall();
+      }
     }
 
     @Override

@@ -178,7 +178,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
             engine.node(endpoint),
             attempts.deadlineNanos(),
             () -> transmit(copy, endpoint),
-            error -> failed(copy, endpoint, error));
+            error -> failed(copy, endpoint, null, error));
   }
 
   private void transmit(int copy, int endpoint) {
@@ -201,7 +201,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (engine.isTraced()) {
       engine.trace(operation.name() + " copy " + copy + " to " + node);
     }
-    CopyCallback callback = new CopyCallback(copy, endpoint, token, message);
+    CopyCallback callback = new CopyCallback(copy, endpoint, node, token, message);
     Operation.PipelineForm<Q, A> form = operation.form();
     if (style == CallStyle.PIPELINE && form != null) {
       node.pipeline()
@@ -231,10 +231,12 @@ final class PendingRequest<Q extends MessageLite, A, R> {
   private final class CopyCallback implements ResponseCallback<A> {
     private final int copy;
     private final int endpoint;
+    private final NodeChannel connection;
     private final Token token;
     private final Q message;
 
-    CopyCallback(int copy, int endpoint, Token token, Q message) {
+    CopyCallback(int copy, int endpoint, NodeChannel connection, Token token, Q message) {
+      this.connection = connection;
       this.copy = copy;
       this.endpoint = endpoint;
       this.token = token;
@@ -244,9 +246,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     @Override
     public void onAnswer(A answer) {
       if (engine.loop().isCurrentThread()) {
-        answered(endpoint, answer);
+        answered(endpoint, connection, answer);
       } else {
-        engine.loop().executeIfOpen(() -> answered(endpoint, answer));
+        engine.loop().executeIfOpen(() -> answered(endpoint, connection, answer));
       }
     }
 
@@ -254,7 +256,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     public void onFailure(ErrorReader.ParsedError error) {
       ErrorReader.ParsedError explained = KeyFields.explain(error, message);
       // Never directly: a call may fail while it is being sent, in the middle of a step.
-      engine.loop().executeIfOpen(() -> failed(copy, endpoint, retryingAfterLogin(explained)));
+      engine
+          .loop()
+          .executeIfOpen(() -> failed(copy, endpoint, connection, retryingAfterLogin(explained)));
     }
 
     /** The retry keeps the write's identity, so it still takes effect at most once. */
@@ -285,8 +289,8 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     }
   }
 
-  private void answered(int endpoint, A answer) {
-    engine.learn(endpoint, operation.header().apply(answer));
+  private void answered(int endpoint, NodeChannel connection, A answer) {
+    engine.learn(endpoint, connection, operation.header().apply(answer));
     if (ended) {
       return;
     }
@@ -318,8 +322,9 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     }
   }
 
-  private void failed(int copy, int endpoint, ErrorReader.ParsedError error) {
-    engine.learn(endpoint, error);
+  private void failed(
+      int copy, int endpoint, @Nullable NodeChannel connection, ErrorReader.ParsedError error) {
+    engine.learn(endpoint, connection, error);
     if (ended) {
       return;
     }

@@ -67,6 +67,11 @@ final class ResumingWatch implements Endpoint.Movable {
     /** No key changed between the last batch and this index. */
     default void progressed(long index) {}
 
+    /** Whether a watch that has begun keeps trying, rather than fails, while all nodes are full. */
+    default boolean waitsForRoom() {
+      return true;
+    }
+
     /** The watch has ended. */
     void failed(KvException why);
   }
@@ -196,7 +201,6 @@ final class ResumingWatch implements Endpoint.Movable {
   }
 
   private void take(WatchResponse message) {
-    engine.learn(endpoint, message.getHeader());
     if (!cursor.isSameCluster(message)) {
       fail(
           KvException.permanent(
@@ -236,7 +240,6 @@ final class ResumingWatch implements Endpoint.Movable {
   }
 
   private void onEnd(ErrorReader.ParsedError error) {
-    engine.learn(endpoint, error);
     CopyFailure why = error.failure();
     tlsError = error.hasTlsProblem() ? error : tlsError;
     boolean tooLate =
@@ -256,7 +259,8 @@ final class ResumingWatch implements Endpoint.Movable {
    * node, and a watch that has begun waits for a node with room.
    */
   private boolean anotherNodeMayAccept(CopyFailure why) {
-    return dependsOnNode(why) && (heard || hasUntriedNodes());
+    boolean waits = heard && (receiver.waitsForRoom() || !why.reason().equals(TOO_MANY_STREAMS));
+    return dependsOnNode(why) && (waits || hasUntriedNodes());
   }
 
   private static boolean dependsOnNode(CopyFailure why) {
@@ -324,6 +328,7 @@ final class ResumingWatch implements Endpoint.Movable {
     }
 
     private void onError(ErrorReader.ParsedError error) {
+      engine.learn(endpoint, node, error);
       if (heard && dependsOnNode(error.failure()) && !hasUntriedNodes() && source.isCurrent(node)) {
         source.tryAnotherNode();
       }
@@ -343,6 +348,7 @@ final class ResumingWatch implements Endpoint.Movable {
               () -> {
                 if (stream == this) {
                   asked = false;
+                  engine.learn(endpoint, node, message.getHeader());
                   take(message);
                 }
               });

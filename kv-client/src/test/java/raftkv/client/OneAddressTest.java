@@ -176,7 +176,7 @@ class OneAddressTest {
   }
 
   @Test
-  void watchThatMeetsAFullNodeGoesOnAtAnotherAndLeavesTheRest() {
+  void watchThatMeetsAFullNodeGoesOnAtAnotherWithTheRest() {
     var unused = client.watch(KeyRange.all(), WatchOptions.NOW);
     unused = client.watch(KeyRange.all(), WatchOptions.NOW);
     var full = Refusal.of(Code.RESOURCE_EXHAUSTED, "TOO_MANY_STREAMS").exception();
@@ -191,7 +191,15 @@ class OneAddressTest {
               return !cluster.node(2).watches().isEmpty();
             });
 
-    assertThat(cluster.node(1).watches().get(0).isOpen()).isTrue();
+    await().until(() -> cluster.node(1).watches().stream().noneMatch(FakeWatch::isOpen));
+    await()
+        .until(
+            () ->
+                nodes.stream()
+                        .flatMap(it -> it.watches().stream())
+                        .filter(FakeWatch::isOpen)
+                        .count()
+                    == 2);
   }
 
   @ParameterizedTest

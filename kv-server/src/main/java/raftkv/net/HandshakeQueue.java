@@ -1,6 +1,7 @@
 package raftkv.net;
 
 import io.grpc.netty.shaded.io.netty.channel.Channel;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CountDownLatch;
@@ -19,7 +20,10 @@ import raftkv.net.inbound.ClientLane;
  */
 final class HandshakeQueue {
   /** So that newcomers get in, however many clients wait. */
-  private static final long MAX_YIELD_MILLIS = 250;
+  private static final long MAX_YIELD_NANOS = 250_000_000;
+
+  /** The same on a fast machine: a yield takes at most this many times as long as its step. */
+  private static final int MAX_YIELD_FACTOR = 8;
 
   private final Executor thread;
   private final Deque<Step> begun = new ArrayDeque<>();
@@ -69,20 +73,23 @@ final class HandshakeQueue {
     Step step = next();
     // Nobody waits for the rest of a handshake whose caller has left.
     if (step != null && step.connection().isActive()) {
+      Ticker clock = step.connection().eventLoop().ticker();
+      long start = clock.nanoTime();
       step.work().run();
-      yieldToQuietClients(step.connection());
+      long nanos = Math.min(MAX_YIELD_NANOS, MAX_YIELD_FACTOR * (clock.nanoTime() - start));
+      yieldToQuietClients(step.connection(), nanos);
     }
   }
 
   /** Under a CPU quota, a herd's handshakes would leave the network threads too little of it. */
-  private void yieldToQuietClients(Channel connection) {
+  private void yieldToQuietClients(Channel connection, long maxNanos) {
     if (isEmpty()) {
       return;
     }
     CountDownLatch served = new CountDownLatch(1);
     ClientLane.afterQuietTurns(connection, served::countDown);
     try {
-      boolean unused = served.await(MAX_YIELD_MILLIS, TimeUnit.MILLISECONDS);
+      boolean unused = served.await(maxNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     }

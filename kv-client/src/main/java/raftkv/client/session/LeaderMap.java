@@ -47,6 +47,9 @@ public final class LeaderMap {
     /** How often it came to lead elsewhere: by a new connection, or to another node. */
     long moves;
 
+    /** Whether {@link #nodeId} is that of an earlier connection. */
+    boolean hasReconnected;
+
     boolean distrusted;
     long distrustedUntilNanos;
     boolean removed;
@@ -156,7 +159,9 @@ public final class LeaderMap {
     heard(endpoint);
     Endpoint source = endpoints.get(endpoint);
     if (said.nodeId() > 0) {
-      source.moves += source.nodeId != 0 && source.nodeId != said.nodeId() ? 1 : 0;
+      boolean isOtherNode = source.nodeId != 0 && source.nodeId != said.nodeId();
+      source.moves += isOtherNode && !source.hasReconnected ? 1 : 0;
+      source.hasReconnected = false;
       source.nodeId = said.nodeId();
     }
     if (said.term() < term || (said.leaderId() == 0 && said.term() == term)) {
@@ -180,7 +185,8 @@ public final class LeaderMap {
         && saidTerm == term
         && leaderId > 0
         && endpoints.get(leader).nodeId == leaderId
-        && endpoints.get(endpoint).nodeId == nodeId;
+        && endpoints.get(endpoint).nodeId == nodeId
+        && !endpoints.get(endpoint).hasReconnected;
   }
 
   /**
@@ -230,6 +236,14 @@ public final class LeaderMap {
       distrust(from, untilNanos);
       cursor = wasPreferred ? to : cursor;
     }
+  }
+
+  /**
+   * An endpoint has a new connection. If another node responds on it, that is no reason to repeat
+   * the requests which were sent there.
+   */
+  public void onReconnect(int endpoint) {
+    endpoints.get(endpoint).hasReconnected = true;
   }
 
   /** If this has changed, a request that is sent again may fare better than an earlier copy. */

@@ -221,4 +221,18 @@ class LeaderMapTest {
     map.suspect(0);
     assertThat(map.knows(0, 1, 5, 1)).as("a leader in doubt").isFalse();
   }
+
+  /** A large read on a thin link would be sent twice, and both copies would time out. */
+  @Test
+  void anotherNodeIsAMoveOnlyOnTheSameConnection() {
+    LeaderMap balancer = new LeaderMap(List.of("balancer:9000"));
+    balancer.learn(0, new Sighting(1, 1, 1, ""));
+
+    balancer.onReconnect(0);
+    balancer.learn(0, new Sighting(2, 1, 1, ""));
+    assertThat(balancer.movesOf(0)).isZero();
+
+    balancer.learn(0, new Sighting(3, 1, 1, ""));
+    assertThat(balancer.movesOf(0)).isEqualTo(1);
+  }
 }

@@ -256,7 +256,14 @@ public final class ReadRouter {
     }
     leaveWaiters(call);
     unasked.add(call);
-    call.refreshTimer = context.deadlines.at(now + waitNanos, () -> finish(call, tooStale()));
+    call.refreshTimer = context.deadlines.at(now + waitNanos, () -> endRefresh(call));
+  }
+
+  /** Another read's index may have dated the state meanwhile. Its own is not applied yet. */
+  private void endRefresh(ReadCall call) {
+    call.isConfirmed = false;
+    boolean isFresh = context.state.mayRead(machine.appliedIndex()) && isFreshEnough(call);
+    finish(call, isFresh ? Outcome.of(machine.appliedIndex()) : tooStale());
   }
 
   private void onDeadline(ReadCall call) {

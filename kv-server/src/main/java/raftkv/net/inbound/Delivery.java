@@ -1,9 +1,13 @@
 package raftkv.net.inbound;
 
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
+import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
+import io.grpc.netty.shaded.io.netty.channel.ChannelFutureListener;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
+import io.grpc.netty.shaded.io.netty.channel.socket.DuplexChannel;
+import io.grpc.netty.shaded.io.netty.util.ReferenceCountUtil;
 import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
 import raftkv.ports.ClientListener;
 
@@ -12,8 +16,8 @@ import raftkv.ports.ClientListener;
  * delivered: GOAWAY may wait behind a large response, in a socket or a proxy. And if the node
  * closes first, the client's next frame resets the connection, which discards what is still unsent.
  *
- * <p>So the client closes, once it has GOAWAY and its responses. A frozen client never does, and is
- * awaited only as long as a slow link would need for what was written.
+ * <p>So the node only half-closes, and the client closes once it has read to the end. A frozen
+ * client never does, and is awaited only as long as a slow link would need for what was written.
  */
 final class Delivery extends ChannelOutboundHandlerAdapter {
   /** 1 Mbit/s. */
@@ -23,6 +27,7 @@ final class Delivery extends ChannelOutboundHandlerAdapter {
   private long unflushedBytes;
   private long deliveredNanos;
   private boolean awaitsClient;
+  private boolean isHalfClosed;
 
   Delivery(Ticker clock) {
     this.clock = clock;
@@ -41,6 +46,12 @@ final class Delivery extends ChannelOutboundHandlerAdapter {
 
   @Override
   public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
+    if (isHalfClosed) {
+      // Such as the ack of a ping. A failure would make gRPC log an error.
+      ReferenceCountUtil.release(message);
+      promise.trySuccess();
+      return;
+    }
     unflushedBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
     var unused = context.write(message, promise);
   }
@@ -60,8 +71,20 @@ final class Delivery extends ChannelOutboundHandlerAdapter {
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     if (awaitsClient) {
       var unused = context.channel().closeFuture().addListener(closed -> promise.trySuccess());
+      halfClose(context);
     } else {
       var unused = context.close(promise);
+    }
+  }
+
+  private void halfClose(ChannelHandlerContext context) {
+    if (!isHalfClosed && context.channel() instanceof DuplexChannel socket) {
+      isHalfClosed = true;
+      ChannelFutureListener sendFin =
+          written -> {
+            var unused = socket.shutdownOutput();
+          };
+      var unused = context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sendFin);
     }
   }
 }

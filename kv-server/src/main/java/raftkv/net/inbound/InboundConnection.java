@@ -228,7 +228,8 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     }
     // Otherwise Netty would reset the stream, for the data that it can no longer send.
     stream.resetSent().close();
-    Dismissal.begin(context.channel(), self -> calls.hasShortCalls() || isWaiting());
+    Dismissal.begin(
+        context.channel(), self -> calls.hasShortCalls() || isWaiting() || delivery.isPending());
   }
 
   /** Sends bytes on a stream, bypassing gRPC, and runs {@code written} unless it ends first. */
