@@ -77,6 +77,9 @@ public final class ClientLane implements Executor {
   final IoEventLoop thread;
   final Ticker clock;
 
+  /** The calls that were refused by their headers. */
+  long refusals;
+
   private final List<Share> shares = List.of(tasks, reads, hellos, setups, quiet, busy);
   private final long maxBytes;
   private final LongSupplier cpuClock;
@@ -190,7 +193,8 @@ public final class ClientLane implements Executor {
 
   /**
    * Work is measured in CPU time, because a CPU quota pauses the process for most of each 100 ms.
-   * After such a pause the members come first, but only once the slice has had its least time.
+   * After such a pause the members come first, but only once the slice has had its least time. That
+   * is the whole slice while a backlog is being refused, or a leader would hardly get to it.
    */
   private void runSlice() {
     long startCpuNanos = cpuClock.getAsLong();
@@ -198,7 +202,12 @@ public final class ClientLane implements Executor {
     long end = now + sliceNanos(startCpuNanos);
     long usedNanos = 0;
     Share share = leastServed();
-    for (; share != null && (usedNanos < TURN_NANOS || now - end < 0); share = leastServed()) {
+    long refusalsBefore = refusals;
+    for (; share != null; share = leastServed()) {
+      long leastNanos = refusals == refusalsBefore ? TURN_NANOS : MAX_SLICE_NANOS;
+      if (usedNanos >= leastNanos && now - end >= 0) {
+        break;
+      }
       leastUsedNanos = Math.max(leastUsedNanos, share.usedNanos);
       long start = now;
       runLogging(share.queue.remove());

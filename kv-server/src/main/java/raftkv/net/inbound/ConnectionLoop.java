@@ -49,9 +49,6 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
   /** When the bytes that are being handled had arrived. */
   long arrivalNanos;
 
-  /** Set when a call is refused by its headers. */
-  boolean hasRefused;
-
   private final IoEventLoop thread;
   private final ArrayDeque<Runnable> setup = new ArrayDeque<>(2);
   private Stage stage = Stage.NEW;
@@ -93,7 +90,7 @@ final class ConnectionLoop extends AbstractEventExecutor implements IoEventLoop 
 
   static void onRefusal(Channel connection) {
     if (connection.eventLoop() instanceof ConnectionLoop own) {
-      own.hasRefused = true;
+      own.lane.refusals++;
     }
   }
 

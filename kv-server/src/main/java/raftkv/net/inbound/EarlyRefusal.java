@@ -65,6 +65,10 @@ public final class EarlyRefusal {
         && rule.refuses(request.path().toString(), queuedNanos, timeoutNanos - queuedNanos);
   }
 
+  static boolean hasExpired(Http2Headers request, long queuedNanos) {
+    return nanosOf(request.get(TIMEOUT)) <= queuedNanos;
+  }
+
   /** Returns -1 for a missing or malformed timeout, which is left to gRPC. */
   static long nanosOf(@Nullable CharSequence timeout) {
     int digits = timeout == null ? 0 : timeout.length() - 1;

@@ -16,6 +16,9 @@ import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
 import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateEvent;
 import io.grpc.netty.shaded.io.netty.handler.timeout.IdleStateHandler;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.raft.Bytes;
@@ -24,6 +27,8 @@ import raftkv.raft.Bytes;
 final class InboundConnection extends Http2FrameListenerDecorator implements Dismissal.Protocol {
   /** For members' streams, and for the connection itself, whose window gRPC refills on arrival. */
   static final int FULL_WINDOW_BYTES = 8 << 20;
+
+  private static final long CANCEL_MILLIS = 1_000;
 
   final InboundBudget.Account account;
   private final CallCounts calls = new CallCounts();
@@ -37,6 +42,9 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
 
   /** The number of long-lived calls that the advertised stream limit allows for. */
   private int advertisedStreams;
+
+  /** See {@link #awaitCancellation}. Bounded by the calls that can be parsed in that time. */
+  private List<Http2Stream> expired = new ArrayList<>();
 
   private InboundConnection(
       InboundControl node, ChannelHandlerContext context, Http2ConnectionHandler handler) {
@@ -105,7 +113,7 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
     Http2Stream stream = http2.stream(id);
     if (stream.getProperty(callKey) == null) {
       long queuedNanos = nowNanos() - arrivalNanos();
-      if (stream.isHeadersSent() || refuseIfLate(id, headers, queuedNanos)) {
+      if (stream.isHeadersSent() || refuseIfLate(stream, headers, queuedNanos)) {
         return;
       }
       InboundCall call = new InboundCall(node, this, stream, queuedNanos);
@@ -120,17 +128,46 @@ final class InboundConnection extends Http2FrameListenerDecorator implements Dis
   }
 
   /** gRPC never sees a refused stream, and its data is discarded. */
-  private boolean refuseIfLate(int id, Http2Headers headers, long queuedNanos) {
+  private boolean refuseIfLate(Http2Stream stream, Http2Headers headers, long queuedNanos) {
     EarlyRefusal refusal = node.earlyRefusal;
     if (refusal == null || !refusal.refuses(headers, queuedNanos)) {
       return false;
     }
     ConnectionLoop.onRefusal(context.channel());
-    var unused =
-        handler
-            .encoder()
-            .writeHeaders(context, id, refusal.trailers, 0, true, context.newPromise());
+    if (EarlyRefusal.hasExpired(headers, queuedNanos)) {
+      awaitCancellation(stream, refusal);
+    } else {
+      refuse(stream, refusal);
+    }
     return true;
+  }
+
+  private void refuse(Http2Stream stream, EarlyRefusal refusal) {
+    if (stream.state().localSideOpen() && !stream.isHeadersSent()) {
+      var unused =
+          handler
+              .encoder()
+              .writeHeaders(context, stream.id(), refusal.trailers, 0, true, context.newPromise());
+    }
+  }
+
+  /**
+   * The response is over a third of a refusal's cost, and the client of an expired call has usually
+   * cancelled it further back in the queue. So only the calls that remain get one, a little later.
+   */
+  private void awaitCancellation(Http2Stream stream, EarlyRefusal refusal) {
+    if (expired.isEmpty()) {
+      Runnable refuseRest = () -> refuseUncancelled(refusal);
+      var unused = context.executor().schedule(refuseRest, CANCEL_MILLIS, TimeUnit.MILLISECONDS);
+    }
+    expired.add(stream);
+  }
+
+  private void refuseUncancelled(EarlyRefusal refusal) {
+    List<Http2Stream> streams = expired;
+    expired = new ArrayList<>();
+    streams.forEach(stream -> refuse(stream, refusal));
+    context.channel().flush();
   }
 
   /** Returns the number of bytes consumed; gRPC reports those of a message when it is read. */

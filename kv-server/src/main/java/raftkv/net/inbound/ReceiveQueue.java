@@ -125,9 +125,9 @@ final class ReceiveQueue extends ChannelDuplexHandler {
       ByteBuf step = take();
       waitingBytes -= step.readableBytes();
       stepBytes = Math.min(stepBytes + step.readableBytes(), MAX_STEP_BYTES);
-      connection.hasRefused = false;
+      long refusals = lane.refusals;
       context.fireChannelRead(step);
-      long turnNanos = lane.turnNanos() * (connection.hasRefused ? REFUSAL_FACTOR : 1);
+      long turnNanos = lane.turnNanos() * (lane.refusals > refusals ? REFUSAL_FACTOR : 1);
       hasTime =
           connection.isMember()
               || (lane.clock.nanoTime() - start < turnNanos && lane.mayTakeTurns());

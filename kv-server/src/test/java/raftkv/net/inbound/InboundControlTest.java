@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Headers;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
@@ -41,6 +43,23 @@ class InboundControlTest {
 
     first.open(CallKind.LONG_LIVED);
     assertThat(first.exceeded).singleElement().asString().contains("one connection may have 20");
+  }
+
+  @Test
+  void expiredCallIsRefusedOnlyIfItsClientDoesNotCancelIt() {
+    var error = Status.RESOURCE_EXHAUSTED.asRuntimeException();
+    control.refuseEarly(new EarlyRefusal((path, queued, remaining) -> true, 0, error));
+    int late = first.open(new DefaultHttp2Headers().path("/m").add("grpc-timeout", "1H"));
+    int cancelled = first.open(new DefaultHttp2Headers().path("/m").add("grpc-timeout", "0n"));
+    int expired = first.open(new DefaultHttp2Headers().path("/m").add("grpc-timeout", "0n"));
+    assertThat(first.hasResponse(late)).isTrue();
+    assertThat(first.hasResponse(cancelled)).isFalse();
+
+    first.end(cancelled);
+    first.advanceOneSecond();
+
+    assertThat(first.hasResponse(expired)).isTrue();
+    assertThat(first.calls).isEmpty();
   }
 
   @Test

@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import raftkv.ports.ConnectionLimit.CallKind;
 
 /** Both ends of an HTTP/2 connection in memory. Records what would reach gRPC. */
@@ -58,8 +59,11 @@ final class MemoryConnection {
   }
 
   int open(CallKind kind) {
+    return open(new DefaultHttp2Headers().add("kind", kind.name()));
+  }
+
+  int open(Http2Headers headers) {
     int id = client.connection().local().incrementAndGetNextStreamId();
-    Http2Headers headers = new DefaultHttp2Headers().add("kind", kind.name());
     var unused =
         client.encoder().writeHeaders(context(), id, headers, 0, false, clientEnd.newPromise());
     exchange();
@@ -80,6 +84,15 @@ final class MemoryConnection {
   void end(int id) {
     var unused =
         client.resetStream(context(), id, Http2Error.CANCEL.code(), clientEnd.newPromise());
+    exchange();
+  }
+
+  boolean hasResponse(int id) {
+    return client.connection().stream(id).isHeadersReceived();
+  }
+
+  void advanceOneSecond() {
+    serverEnd.advanceTimeBy(1, TimeUnit.SECONDS);
     exchange();
   }
 
