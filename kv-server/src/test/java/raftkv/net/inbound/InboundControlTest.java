@@ -2,11 +2,11 @@ package raftkv.net.inbound;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Headers;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import io.grpc.Status;
-import io.grpc.netty.shaded.io.netty.handler.codec.http2.DefaultHttp2Headers;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
