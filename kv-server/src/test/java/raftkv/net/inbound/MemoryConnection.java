@@ -45,6 +45,7 @@ final class MemoryConnection {
   MemoryConnection(InboundControl control) {
     this.control = control;
     this.serverEnd = new EmbeddedChannel(control.newHandler(), server);
+    serverEnd.freezeTime();
     exchange();
   }
 
