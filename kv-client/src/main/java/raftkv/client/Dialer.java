@@ -83,7 +83,7 @@ final class Dialer {
         : Math.min(MAX_PAUSE_NANOS, MIN_PAUSE_NANOS << Math.min(attempts - 1, 16));
   }
 
-  /** Whether so many attempts have failed that bad luck no longer explains it. */
+  /** Whether the quick attempts have all failed, so that the pause is at its maximum. */
   boolean isOutage() {
     return pauseNanos() == MAX_PAUSE_NANOS;
   }

@@ -55,7 +55,7 @@ public final class NodeResolver extends NameResolverProvider {
   }
 
   /**
-   * The builder of a channel to that node. It asks anew whenever a connection failed or ended.
+   * Returns the builder of a channel to that node. It repeats the lookup after each disconnect.
    *
    * @param forTarget makes a builder of a target, which only names this resolver
    */

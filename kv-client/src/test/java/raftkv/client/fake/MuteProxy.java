@@ -49,7 +49,7 @@ public final class MuteProxy implements AutoCloseable {
     muteNextConnections(mutes ? Integer.MAX_VALUE : 0);
   }
 
-  /** The same for only so many new connections. */
+  /** Mutes the next {@code count} connections. */
   public synchronized void muteNextConnections(int count) {
     mutesLeft = count;
   }
