@@ -20,20 +20,24 @@ public final class LogStream implements AutoCloseable {
   private static final int BUFFERED_MESSAGES = 2;
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
 
+  private final ClientLoop loop;
   private final Endpoint node;
   private final long afterIndex;
   private final Inbox<FollowLogResponse> inbox;
+
+  // Owned by the loop. On another thread, a call throws once the client is closed.
   private @Nullable ClientCall<FollowLogRequest, FollowLogResponse> call;
   private boolean started;
 
-  private LogStream(Contract contract, Endpoint node, long afterIndex) {
-    this.inbox = new Inbox<>(contract);
+  private LogStream(Engine engine, Endpoint node, long afterIndex) {
+    this.loop = engine.loop();
+    this.inbox = new Inbox<>(engine.contract());
     this.node = node;
     this.afterIndex = afterIndex;
   }
 
   static LogStream start(Engine engine, Endpoint node, long afterIndex) {
-    LogStream stream = new LogStream(engine.contract(), node, afterIndex);
+    LogStream stream = new LogStream(engine, node, afterIndex);
     var unused =
         DirectCall.start(
                 engine, node, LOGIN_TIMEOUT, (token, nanos) -> stream.send(token), stream::isUnused)
@@ -50,30 +54,34 @@ public final class LogStream implements AutoCloseable {
   public @Nullable FollowLogResponse next(Duration timeout) throws InterruptedException {
     FollowLogResponse next = inbox.take(TimeUnit.NANOSECONDS.convert(timeout));
     if (next != null) {
-      requestAnother();
+      loop.executeIfOpen(this::requestAnother);
     }
     return next;
   }
 
-  private synchronized void requestAnother() {
+  private void requestAnother() {
     if (call != null && !inbox.hasEnded()) {
       call.request(1);
     }
   }
 
   @Override
-  public synchronized void close() {
+  public void close() {
     end(null);
+    loop.executeIfOpen(this::cancel);
+  }
+
+  private void cancel() {
     if (call != null) {
       call.cancel("the stream was closed", null);
     }
   }
 
-  private synchronized boolean isUnused() {
+  private boolean isUnused() {
     return !started && !inbox.hasEnded();
   }
 
-  private synchronized CompletableFuture<Void> send(Token token) {
+  private CompletableFuture<Void> send(Token token) {
     if (inbox.hasEnded()) {
       return CompletableFuture.failedFuture(Contract.closed());
     }
@@ -104,7 +112,7 @@ public final class LogStream implements AutoCloseable {
     return ended;
   }
 
-  private synchronized void add(FollowLogResponse message) {
+  private void add(FollowLogResponse message) {
     started = true;
     inbox.add(message);
   }

@@ -185,6 +185,30 @@ class ClientContractTest {
       }
     }
 
+    /** The race is short, so it is tried with many offsets. */
+    @Test
+    void closingALogStreamWhileItsClientClosesNeverFails() throws InterruptedException {
+      for (long offsetNanos = 0; offsetNanos < 1_500_000; offsetNanos += 5_000) {
+        KvClient client = KvClient.connect(ClientConfig.of(cluster.endpoints()));
+        LogStream stream = client.cluster().followLog(0, 0);
+        assertThat(stream.next(LONG)).isNotNull();
+        long dueNanos = System.nanoTime() + offsetNanos;
+        Runnable close =
+            () -> {
+              while (System.nanoTime() - dueNanos < 0) {
+                Thread.onSpinWait();
+              }
+              stream.close();
+            };
+        CompletableFuture<Void> closed =
+            CompletableFuture.runAsync(close, task -> new Thread(task).start());
+
+        client.close();
+
+        assertThat(closed).succeedsWithin(LONG);
+      }
+    }
+
     private Stream<Long> leases() {
       return Arrays.stream(observer.leases().list().join()).boxed();
     }
