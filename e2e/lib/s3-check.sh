@@ -57,6 +57,14 @@ refused() {
 
 now() { date -u +%FT%T.%3NZ; }
 
+# block PAGE HEADING: prints the first code block of that section.
+block() {
+  awk -v heading="$2" '
+    /^```/ { inside = !inside; blocks += inside; next }
+    !inside && /^#/ { found = (substr($0, index($0, " ") + 1) == heading); blocks = 0 }
+    found && inside && blocks == 1' "$home/docs/$1" | grep . || fail "$1 has no block under '$2'"
+}
+
 # --- servers
 
 create_s3_certificate() {
@@ -70,6 +78,29 @@ start_seaweedfs() {
   s3_command "$work/s3" 127.0.0.1
   component_start "${command_line[@]}"
   eventually "the bucket exists" s3 PUT backups
+}
+
+# Gives the bucket the versioning and the lifecycle rule of the manual. Needs mc.
+keep_versions() {
+  export MC_CONFIG_DIR=$work/mc MC_HOST_local=http://$s3_key:$s3_secret@127.0.0.1:8333
+  quietly mc version enable local/backups
+  block bucket.md 'Lifecycle rule' >lifecycle.json
+  quietly mc ilm import local/backups <lifecycle.json
+  succeeds '"NoncurrentDays": *7' mc ilm export local/backups
+}
+
+# Starts MinIO with that bucket. The tools' user has only the policy of the manual.
+start_minio() {
+  use_s3 http://127.0.0.1:8333
+  export MINIO_UPDATE=off MINIO_CALLHOME_ENABLE=off MINIO_BROWSER=off MINIO_ROOT_USER=$s3_key MINIO_ROOT_PASSWORD=$s3_secret
+  component_start minio server data --address 127.0.0.1:8333 --certs-dir certs
+  eventually "the bucket exists" s3 PUT backups
+  keep_versions
+  block bucket.md Permissions >policy.json
+  quietly mc admin policy create local raftkv policy.json
+  quietly mc admin user add local operator "$s3_secret"
+  quietly mc admin policy attach local raftkv --user operator
+  export AWS_ACCESS_KEY_ID=operator
 }
 
 # Puts s3_proxy.py between the tools and SeaweedFS. Its requests are in proxy.out.

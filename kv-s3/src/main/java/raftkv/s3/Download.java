@@ -59,6 +59,20 @@ final class Download {
     }
   }
 
+  static byte[] head(S3Client s3, BucketUrl object, int length) {
+    GetObjectRequest.Builder request =
+        GetObjectRequest.builder().bucket(object.bucket()).key(object.key());
+    try {
+      return s3.getObject(request.range("bytes=0-" + (length - 1)).build(), Download::read)
+          .asByteArrayUnsafe();
+    } catch (S3Exception refused) {
+      if (refused.statusCode() / 100 == 4) {
+        return new byte[0];
+      }
+      throw refused;
+    }
+  }
+
   /** A response with the whole object need not have a Content-Range. */
   private static long objectBytes(ResponseBytes<GetObjectResponse> range) {
     String header = range.response().contentRange();

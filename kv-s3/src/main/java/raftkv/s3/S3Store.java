@@ -138,7 +138,9 @@ final class S3Store implements ObjectStore {
       boolean isCold =
           object.storageClass() == ObjectStorageClass.GLACIER
               || object.storageClass() == ObjectStorageClass.DEEP_ARCHIVE;
-      items.add(new Item(object.key().substring(nameStart), object.size(), isCold));
+      items.add(
+          new Item(
+              object.key().substring(nameStart), object.size(), isCold, object.lastModified()));
     }
     return items;
   }
@@ -338,6 +340,11 @@ final class S3Store implements ObjectStore {
             return false;
           }
         });
+  }
+
+  @Override
+  public byte[] head(BucketUrl object, int length) throws IOException {
+    return call("read", object, s3 -> Download.head(s3, object, length));
   }
 
   /** Leaves no file if it fails. */

@@ -10,9 +10,10 @@ import java.util.zip.CRC32C;
  * A base backup: an ordinary backup file, of which an archive needs only the header and the footer.
  */
 public record Base(Path path, String clusterId, long index, String stateHash, long sizeBytes) {
+  public static final int HEADER_BYTES = 64;
+
   private static final int MAGIC = 0x524b564e;
   private static final int NEWEST_FORMAT = 2;
-  private static final int HEADER_BYTES = 64;
   private static final int FORMAT_OFFSET = 4;
   private static final int INDEX_OFFSET = 8;
   private static final int CLUSTER_OFFSET = 24;
@@ -46,6 +47,15 @@ public record Base(Path path, String clusterId, long index, String stateHash, lo
           FileBytes.idAt(footer, FOOTER_HASH_OFFSET),
           size);
     }
+  }
+
+  /** The index in the first bytes of a backup; 0 if they are not an intact header. */
+  public static long indexIn(byte[] bytes) {
+    ByteBuffer header = ByteBuffer.wrap(bytes);
+    int end = HEADER_BYTES - Integer.BYTES;
+    boolean isIntact =
+        bytes.length >= HEADER_BYTES && header.getInt(end) == FileBytes.checksum(header, 0, end);
+    return isIntact ? header.getLong(INDEX_OFFSET) : 0;
   }
 
   /** Checks the checksum of the whole file. */

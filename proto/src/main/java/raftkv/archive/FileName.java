@@ -70,7 +70,7 @@ public record FileName(boolean isBase, long firstIndex, long lastIndex) {
     return DATED_BACKUP.format(time);
   }
 
-  /** Whether {@code kv-cli backup} has named a single backup by its time. These sort by age. */
+  /** Whether {@code kv-cli backup} has named a single backup by its time. */
   public static boolean isDatedBackup(String name) {
     return name.matches("kv-backup-\\d{8}T\\d{6}\\.\\d{3}Z\\.snap");
   }

@@ -104,6 +104,12 @@ public final class Holdings {
     return start == null ? 0 : start;
   }
 
+  /** The last index of that segment; 0 if there is none. */
+  synchronized long reachOfLogAt(long index) {
+    Map.Entry<Long, FileName> segment = log.floorEntry(index + 1);
+    return segment == null ? 0 : segment.getValue().lastIndex();
+  }
+
   /** The index up to which the log has every entry after this one. */
   public synchronized long endOfLogAfter(long index) {
     long end = index;

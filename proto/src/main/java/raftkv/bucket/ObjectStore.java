@@ -7,6 +7,7 @@ import java.net.URLClassLoader;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -23,8 +24,13 @@ public interface ObjectStore {
    * An object, or a directory, whose name ends with a slash.
    *
    * @param isCold whether its storage class allows no download until it is retrieved
+   * @param stored by the server's clock
    */
-  record Item(String name, long sizeBytes, boolean isCold) {
+  record Item(String name, long sizeBytes, boolean isCold, Instant stored) {
+    public Item(String name, long sizeBytes, boolean isCold) {
+      this(name, sizeBytes, isCold, Instant.EPOCH);
+    }
+
     public Item(String name, long sizeBytes) {
       this(name, sizeBytes, false);
     }
@@ -78,6 +84,9 @@ public interface ObjectStore {
    * @return false if there is no such object
    */
   boolean get(BucketUrl object, Path file, LongConsumer progress) throws IOException;
+
+  /** The first bytes of an object. Empty if it is missing or cold, or reading it is forbidden. */
+  byte[] head(BucketUrl object, int length) throws IOException;
 
   /** Succeeds also if there is no such object. */
   void delete(BucketUrl object) throws IOException;

@@ -2,18 +2,25 @@ package raftkv.e2e.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static raftkv.e2e.archive.Oracle.require;
+import static raftkv.e2e.archive.Site.DAY;
 import static raftkv.e2e.archive.Site.MINUTE;
 import static raftkv.e2e.archive.Site.SECOND;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import raftkv.archive.FileName;
+import raftkv.bucket.BucketUrl;
+import raftkv.bucket.SingleBackup;
 import raftkv.cli.backup.Archiver;
+import raftkv.cli.backup.DatedBackups;
 
 /** What operators and lifecycle rules do to an off-site copy, for {@link Weeks}. */
 final class BucketIncidents {
@@ -34,6 +41,51 @@ final class BucketIncidents {
     for (int i = 1 + random.nextInt(2); i >= 0; i--) {
       site.run(random.nextInt(25) * SECOND, 1);
       oracle.checkInvariant(() -> oracle.rehearse(directory.resolve("standby")));
+    }
+  }
+
+  /** The archiver restarts without {@code --copy-to}, as after a lost Helm value. */
+  void loseCopyTo() {
+    site.idle(MINUTE);
+    site.hasCopyTo = false;
+    site.restart();
+    site.run(random.nextInt(20) * SECOND, 1);
+    site.idle(2 * MINUTE);
+    if (random.nextBoolean()) {
+      site.status.restart();
+    }
+    require(site.status.lag().toMillis() > MINUTE, "status: the copy has ended in silence");
+    site.hasCopyTo = true;
+    site.restart();
+  }
+
+  /**
+   * Machines with wrong clocks run {@code backup --keep 2 --copy-to}, to the archive's prefix or to
+   * one of their own.
+   */
+  void takeSingleBackups() throws IOException {
+    BucketUrl prefix =
+        random.nextBoolean() ? site.bucket.url : ModelBucket.URL.parent().child("nightly");
+    BucketUrl cluster = prefix.child(site.cluster.id());
+    List<String> names = new ArrayList<>();
+    for (int i = 0; i < 4; i++) {
+      site.run(2 * SECOND, 1);
+      long skew = List.of(0, 0, 1, -1).get(random.nextInt(4)) * 40 * 365 * DAY;
+      String name = FileName.datedBackup(Instant.ofEpochMilli(site.now + skew));
+      names.add(name);
+      site.bucket.put(cluster.child(name), site.cluster.backup());
+      List<SingleBackup> all = SingleBackup.list(site.bucket, cluster, List.of());
+      DatedBackups.expired(all, name, 2, note -> {})
+          .forEach(old -> site.bucket.expire(cluster.child(old).key()));
+    }
+    for (String name : names.subList(2, 4)) {
+      require(site.bucket.objects.containsKey(cluster.child(name).key()), "copy: lost " + name);
+    }
+    oracle.checkInvariant();
+    if (!prefix.equals(site.bucket.url)) {
+      long index = oracle.liveEndOf(cluster);
+      require(index == site.cluster.lastIndex(), "invariant: the last backup restores " + index);
+      names.forEach(name -> site.bucket.expire(cluster.child(name).key()));
     }
   }
 

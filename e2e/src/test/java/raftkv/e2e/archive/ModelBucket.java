@@ -1,35 +1,49 @@
 package raftkv.e2e.archive;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
 
 /**
- * A bucket in memory, for virtual time. It fails on demand, and counts requests as S3 would. {@code
- * e2e/s3} runs the same code against a real server.
+ * A bucket in memory, for virtual time. It fails on demand, and counts requests as S3 would. With a
+ * {@link #server}, every change goes there too, and all responses come from there.
  */
 final class ModelBucket implements ObjectStore {
-  static final BucketUrl URL = new BucketUrl("backups", "prod");
+  static final BucketUrl URL = new BucketUrl("backups", "kv/prod");
 
   private static final int PAGE = 1_000;
 
   final NavigableMap<String, byte[]> objects = new TreeMap<>();
   final Set<String> cold = new HashSet<>();
   final List<String> downloads = new ArrayList<>();
+
+  private final Map<String, Instant> stored = new HashMap<>();
+  private final LongSupplier millis;
+
+  @Nullable ObjectStore server;
+
+  /** Runs before each listing. It may let time pass. */
+  Runnable listing = () -> {};
 
   /** The prefix that the archiver copies to. */
   BucketUrl url = URL;
@@ -60,7 +74,15 @@ final class ModelBucket implements ObjectStore {
     private static final long serialVersionUID = 1L;
   }
 
-  private void request(boolean isAllowed, Runnable effect) throws IOException {
+  private interface Effect {
+    void run() throws IOException;
+  }
+
+  ModelBucket(LongSupplier millis) {
+    this.millis = millis;
+  }
+
+  private void request(boolean isAllowed, Effect effect) throws IOException {
     requests++;
     Fault fault = faults.get();
     if (fault == Fault.REFUSED || !isAllowed) {
@@ -79,7 +101,22 @@ final class ModelBucket implements ObjectStore {
       throws IOException {
     String start = directory.keyPrefix();
     String key = start + (after.compareTo(prefix) > 0 ? after : prefix);
+    listing.run();
     request(true, () -> {});
+    if (server != null) {
+      server.list(
+          directory,
+          prefix,
+          after,
+          item ->
+              visitor.visit(
+                  new Item(
+                      item.name(),
+                      item.sizeBytes(),
+                      cold.contains(start + item.name()),
+                      item.stored())));
+      return;
+    }
     for (int count = 1; ; count++) {
       Map.Entry<String, byte[]> next = objects.higherEntry(key);
       if (next == null || !next.getKey().startsWith(start + prefix)) {
@@ -88,7 +125,8 @@ final class ModelBucket implements ObjectStore {
       int slash = next.getKey().indexOf('/', start.length());
       key = slash < 0 ? next.getKey() : next.getKey().substring(0, slash + 1);
       String name = key.substring(start.length());
-      if (!visitor.visit(new Item(name, next.getValue().length, cold.contains(key)))) {
+      Instant time = stored.getOrDefault(key, Instant.EPOCH);
+      if (!visitor.visit(new Item(name, next.getValue().length, cold.contains(key), time))) {
         return;
       }
       key += slash < 0 ? "" : "~";
@@ -111,6 +149,10 @@ final class ModelBucket implements ObjectStore {
         () -> {
           cold.remove(object.key());
           objects.put(object.key(), bytes);
+          stored.put(object.key(), Instant.ofEpochMilli(millis.getAsLong()));
+          if (server != null) {
+            server.put(object, bytes);
+          }
         });
   }
 
@@ -132,17 +174,32 @@ final class ModelBucket implements ObjectStore {
   @Override
   public boolean holds(BucketUrl object, Path file) throws IOException {
     request(true, () -> {});
-    return Arrays.equals(objects.get(object.key()), Files.readAllBytes(file));
+    return server != null
+        ? server.holds(object, file)
+        : Arrays.equals(objects.get(object.key()), Files.readAllBytes(file));
   }
 
   @Override
   public boolean get(BucketUrl object, Path file, LongConsumer progress) throws IOException {
     request(!cold.contains(object.key()), () -> downloads.add(object.name()));
+    if (server != null) {
+      return server.get(object, file, progress);
+    }
     byte[] bytes = objects.get(object.key());
     if (bytes != null) {
       Files.write(file, bytes);
     }
     return bytes != null;
+  }
+
+  @Override
+  public byte[] head(BucketUrl object, int length) throws IOException {
+    request(true, () -> {});
+    byte[] bytes = objects.get(object.key());
+    if (bytes == null || cold.contains(object.key())) {
+      return new byte[0];
+    }
+    return server != null ? server.head(object, length) : Arrays.copyOf(bytes, length);
   }
 
   @Override
@@ -158,6 +215,13 @@ final class ModelBucket implements ObjectStore {
   void expire(String key) {
     objects.remove(key);
     cold.remove(key);
+    try {
+      if (server != null) {
+        server.delete(new BucketUrl(URL.bucket(), key));
+      }
+    } catch (IOException failed) {
+      throw new UncheckedIOException(failed);
+    }
   }
 
   /** Serves a tool on another machine, which has none of the archiver's troubles. */
@@ -179,6 +243,7 @@ final class ModelBucket implements ObjectStore {
     String start = url.child(clusterId).keyPrefix();
     return objects.subMap(start, start + "~").keySet().stream()
         .map(key -> FileName.parse(key.substring(start.length())))
+        .filter(Objects::nonNull)
         .toList();
   }
 

@@ -25,7 +25,9 @@ final class ModelStatus {
   void onReport(ReportBackupRequest report) {
     poll();
     tracker.archived(report.getArchiveIndex(), BackupStatus.Range.UNKNOWN);
-    tracker.copied(report.getCopyId(), report.getCopyIndex());
+    if (report.hasCopyIndex()) {
+      tracker.copied(report.getCopyId(), report.getCopyIndex());
+    }
   }
 
   /** The nodes start again with what they knew, even if the cluster's history has changed. */

@@ -411,6 +411,36 @@ class OffSiteCopyTest {
   }
 
   @Test
+  void uploadsGoOnWhileListingsAreTooSlowToConfirmThem() {
+    site.bucket.listing = () -> site.followFor(21_000);
+
+    site.run(3 * MINUTE, 1);
+    site.idle(3 * MINUTE);
+
+    assertThat(site.bucket.endOf(site.cluster.id())).isEqualTo(site.cluster.lastIndex());
+    assertThat(log()).contains("took 84 s, too long to confirm the copy");
+    assertThat(site.status.promisedIndex()).isZero();
+    site.bucket.listing = () -> {};
+    requireCurrentCopy();
+  }
+
+  @Test
+  void aBackupOfAnotherHistoryEndsThePromiseUntilItIsRemoved() throws IOException {
+    ModelCluster clone = site.cluster.twinUntil(site.cluster.lastIndex());
+    clone.write("other", site.now);
+    BucketUrl backup = URL.child(clone.id()).child(FileName.datedBackup(Instant.EPOCH));
+    site.bucket.put(backup, clone.backup());
+
+    site.idle(2 * MINUTE);
+
+    assertThat(drill()).startsWith("USAGE").contains(backup.toString());
+    assertThat(site.status.promisedIndex()).isZero();
+    assertThat(log()).contains("a restore would refuse: " + backup);
+    site.bucket.delete(backup);
+    requireCurrentCopy();
+  }
+
+  @Test
   void chainsThatArePrunedDuringAnOutageAreReportedAsMissing() {
     days(1);
     long copied = site.cluster.lastIndex();
@@ -438,7 +468,7 @@ class OffSiteCopyTest {
 
     site.idle(2 * Site.HOUR);
 
-    assertThat(site.bucket.requests - before).as("two for each half minute").isBetween(480L, 490L);
+    assertThat(site.bucket.requests - before).as("four for each half minute").isBetween(960L, 970L);
   }
 
   @Test

@@ -79,7 +79,7 @@ final class Oracle {
   }
 
   void checkInvariant() {
-    checkInvariant(this::liveEndOfBucket);
+    checkInvariant(() -> liveEndOf(urlOf(site.cluster)));
   }
 
   /** The same for another kind of restore, which returns its index. */
@@ -101,9 +101,9 @@ final class Oracle {
   }
 
   /** The index that the bucket restores, unless that is refused, or not the cluster's state. */
-  private long liveEndOfBucket() {
+  long liveEndOf(Object url) {
     ModelCluster live = site.cluster;
-    call("extract", urlOf(live), "--prefix=", "--scratch-dir=" + site.archive.getParent());
+    call("extract", url, "--prefix=", "--scratch-dir=" + site.archive.getParent());
     long index = index();
     boolean isLive =
         live.firstIndex() <= index

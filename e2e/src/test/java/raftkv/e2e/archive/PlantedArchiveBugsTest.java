@@ -90,13 +90,22 @@ class PlantedArchiveBugsTest {
         "copy: it mixes two histories after a restart"),
     LISTS_THE_BUCKET_ONLY_ONCE_AN_HOUR(
         BACKUP + "BucketSurvey.java",
-        "Listing found = list(directory, local);",
+        "Contents found = list(directory, local);",
         "if (fullNanos != null && clock.nanos() - fullNanos < FULL_INTERVAL.toNanos()) {"
-            + " Listing old = new Listing();"
-            + " result.listing.holdings.sizes().forEach(old.holdings::add);"
-            + " result = new Result(old, result.verdict, result.index); return INTERVAL; }"
-            + " Listing found = list(directory, local);",
+            + " listedNanos = startNanos; isListingFailing = false; return INTERVAL; }"
+            + " Contents found = list(directory, local);",
         "invariant:"),
+    ORDERS_BACKUPS_BY_THE_CLIENTS_CLOCK(
+        "proto/src/main/java/raftkv/bucket/SingleBackup.java",
+        "Comparator.comparingLong(SingleBackup::index)",
+        "Comparator.comparing(SingleBackup::name)",
+        "copy: lost kv-backup"),
+    FORGETS_A_SILENT_COPY(
+        "kv-server/src/main/java/raftkv/monitoring/health/BackupStatus.java",
+        "return copies.shown();",
+        "BackupCopies.Copy shown = copies.shown(); return shown == null"
+            + " || archive.reportedMillis > shown.reportedMillis() + 20_000 ? null : shown;",
+        "status: the copy has ended in silence"),
     SETS_ASIDE_WITHOUT_AN_UPLOAD(
         BACKUP + "Archiver.java",
         "copy == null || !copy.pollFinishing()",

@@ -15,6 +15,7 @@ import raftkv.archive.ArchiveWriter;
 import raftkv.cli.backup.Archiver;
 import raftkv.cli.backup.ArchiverClock;
 import raftkv.cli.backup.CopyTarget;
+import raftkv.cli.backup.OffSiteCopy;
 
 /**
  * A cluster and its archiver. Time passes whenever the archiver waits: by a second while clients
@@ -33,7 +34,7 @@ final class Site implements ArchiverClock, AutoCloseable {
 
   final Path archive;
   final ModelMembers members = new ModelMembers(this);
-  final ModelBucket bucket = new ModelBucket();
+  final ModelBucket bucket = new ModelBucket(() -> this.now);
   final ModelStatus status = new ModelStatus(this);
   final ByteArrayOutputStream log = new ByteArrayOutputStream();
   ModelCluster cluster = ModelCluster.founded();
@@ -49,6 +50,8 @@ final class Site implements ArchiverClock, AutoCloseable {
 
   /** Takes effect when the archiver starts. */
   int mergeFiles;
+
+  boolean hasCopyTo = true;
 
   private final int keep;
   private @Nullable ArchiveWriter writer;
@@ -70,7 +73,7 @@ final class Site implements ArchiverClock, AutoCloseable {
             Duration.ofDays(1),
             Duration.ofHours(1),
             mergeFiles,
-            new CopyTarget(bucket.url, bucket),
+            hasCopyTo ? new CopyTarget(bucket.url, bucket) : null,
             false);
     writer = ArchiveWriter.open(archive);
     archiver =
@@ -137,7 +140,10 @@ final class Site implements ArchiverClock, AutoCloseable {
   /** Runs the passes of the off-site copy that are due. An archiver that is killed restarts. */
   void copy() {
     try {
-      Objects.requireNonNull(Objects.requireNonNull(archiver).copy()).step();
+      OffSiteCopy copy = Objects.requireNonNull(archiver).copy();
+      if (copy != null) {
+        copy.step();
+      }
     } catch (ModelBucket.Kill kill) {
       restart();
     } catch (InterruptedException interrupted) {

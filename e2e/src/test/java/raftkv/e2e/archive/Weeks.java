@@ -10,9 +10,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import raftkv.bucket.ObjectStore;
 import raftkv.cli.backup.Archiver;
 import raftkv.proto.kv.v1.ArchiveFault;
 
@@ -44,10 +49,12 @@ public final class Weeks {
     BUCKET_FLAKY,
     KILLED_WHILE_COPYING,
     TWIN,
-    RESTORED,
     REHEARSED,
     LIFECYCLE_RULE,
+    COPY_TO_LOST,
+    SINGLE_BACKUPS,
     ROLLED_BACK,
+    RESTORED,
     RESTORED_WHILE_UPLOADS_FAIL
   }
 
@@ -70,9 +77,33 @@ public final class Weeks {
    */
   public static void run(long seed, Path directory) throws IOException {
     Weeks weeks = new Weeks(seed, directory);
+    long end = weeks.site.now + LENGTH;
+    Incident[] all = Incident.values();
+    run(seed, weeks, () -> weeks.site.now < end ? all[weeks.random.nextInt(all.length)] : null);
+  }
+
+  /**
+   * Runs each incident once, on a real server, and returns their order. The restores come last,
+   * since they leave the cluster's directory behind.
+   */
+  static String runEachIncident(long seed, Path directory, ModelCluster cluster, ObjectStore server)
+      throws IOException {
+    Weeks weeks = new Weeks(seed, directory);
+    weeks.site.cluster = cluster;
+    weeks.site.bucket.server = server;
+    weeks.site.bucket.allowsDeletion = true;
+    List<Incident> all = new ArrayList<>(List.of(Incident.values()));
+    Collections.shuffle(all.subList(0, all.indexOf(Incident.ROLLED_BACK)), weeks.random);
+    Iterator<Incident> next = all.iterator();
+    run(seed, weeks, () -> next.hasNext() ? next.next() : null);
+    return weeks.incidents.toString();
+  }
+
+  private static void run(long seed, Weeks weeks, Supplier<@Nullable Incident> incidents)
+      throws IOException {
     try (Site site = weeks.site) {
       site.startArchiver();
-      weeks.run();
+      weeks.run(incidents);
     } catch (AssertionError | RuntimeException failure) {
       List<String> log = weeks.site.log.toString(UTF_8).lines().toList();
       throw new AssertionError(
@@ -82,11 +113,9 @@ public final class Weeks {
     }
   }
 
-  private void run() throws IOException {
-    long end = site.now + LENGTH;
+  private void run(Supplier<@Nullable Incident> next) throws IOException {
     site.run(5 * SECOND, 0);
-    while (site.now < end) {
-      Incident incident = Incident.values()[random.nextInt(Incident.values().length)];
+    for (Incident incident = next.get(); incident != null; incident = next.get()) {
       incidents.append(' ').append(incident);
       site.run(3 * SECOND, 1);
       long from = site.now;
@@ -144,6 +173,8 @@ public final class Weeks {
       case RESTORED -> restored();
       case REHEARSED -> bucketIncidents.rehearse();
       case LIFECYCLE_RULE -> bucketIncidents.applyLifecycleRule();
+      case COPY_TO_LOST -> bucketIncidents.loseCopyTo();
+      case SINGLE_BACKUPS -> bucketIncidents.takeSingleBackups();
       case ROLLED_BACK -> {
         bucketIncidents.rollBack();
         copier = new ModelCopier(site, directory.resolve("copy-" + site.now));

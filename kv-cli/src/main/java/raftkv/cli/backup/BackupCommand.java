@@ -144,7 +144,7 @@ public final class BackupCommand implements Subcommand {
     BackupTransfer transfer = new BackupTransfer(shared, target, force);
     transfer.run(shared.timeoutOr(DEFAULT_TIMEOUT));
     if (kept != null) {
-      dated.keep(kept, target);
+      dated.keep(kept, target, shared::note);
     }
     if (copy != null) {
       try {

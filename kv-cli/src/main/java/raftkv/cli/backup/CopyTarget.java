@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
+import raftkv.bucket.SingleBackup;
 import raftkv.cli.common.RootCommand;
 
 /** What {@code --copy-to} names. Each cluster has a directory of its own there. */
@@ -47,10 +47,8 @@ public record CopyTarget(BucketUrl url, ObjectStore store) {
       return;
     }
     try {
-      List<String> others = new ArrayList<>();
-      store.list(directory, "kv-backup-", "", item -> others.add(item.name()));
-      others.removeIf(other -> other.equals(name) || !FileName.isDatedBackup(other));
-      for (String old : others.subList(0, Math.max(0, others.size() + 1 - keep))) {
+      List<SingleBackup> all = SingleBackup.list(store, directory, List.of());
+      for (String old : DatedBackups.expired(all, name, keep, root::note)) {
         store.delete(directory.child(old));
       }
     } catch (IOException refused) {

@@ -1,18 +1,24 @@
 package raftkv.cli.backup;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import raftkv.archive.Base;
 import raftkv.archive.FileName;
+import raftkv.bucket.ObjectStore;
+import raftkv.bucket.SingleBackup;
 import raftkv.os.OperatingSystem;
 
 /**
  * The backups in a directory that are named by their time. Files of other names are not touched.
  */
-record DatedBackups(Path directory) {
+public record DatedBackups(Path directory) {
   /** Returns the name for a backup of this time. Creates the directory if it does not exist. */
   Path at(Instant time) throws IOException {
     if (!Files.exists(directory)) {
@@ -21,19 +27,47 @@ record DatedBackups(Path directory) {
     return directory.resolve(FileName.datedBackup(time));
   }
 
-  /** Deletes the oldest backups beyond that number. The newest one always stays. */
-  void keep(int number, Path newest) throws IOException {
-    List<Path> others;
+  /** Deletes the {@link #expired} backups. */
+  void keep(int number, Path taken, Consumer<String> notes) throws IOException {
+    List<ObjectStore.Item> items = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
-      others =
-          files
-              .filter(file -> FileName.isDatedBackup(String.valueOf(file.getFileName())))
-              .filter(file -> !file.equals(newest) && Files.isRegularFile(file))
-              .sorted()
-              .toList();
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Instant stored = Files.getLastModifiedTime(file).toInstant();
+        items.add(new ObjectStore.Item(String.valueOf(file.getFileName()), 0, false, stored));
+      }
     }
-    for (Path old : others.subList(0, Math.max(0, others.size() + 1 - number))) {
-      Files.delete(old);
+    List<SingleBackup> all = SingleBackup.of(items, this::headerOf, List.of());
+    for (String old : expired(all, String.valueOf(taken.getFileName()), number, notes)) {
+      Files.delete(directory.resolve(old));
     }
+  }
+
+  private byte[] headerOf(String name) {
+    try (InputStream in = Files.newInputStream(directory.resolve(name))) {
+      return in.readNBytes(Base.HEADER_BYTES);
+    } catch (IOException unreadable) {
+      return new byte[0];
+    }
+  }
+
+  /**
+   * The names of the oldest backups beyond that number. The one just taken always stays. So does
+   * one with a higher index, which does not count: it is of another history, or concurrent.
+   */
+  public static List<String> expired(
+      List<SingleBackup> all, String taken, int number, Consumer<String> notes) {
+    long index =
+        all.stream().filter(one -> one.name().equals(taken)).mapToLong(SingleBackup::index).sum();
+    List<String> older = new ArrayList<>();
+    for (SingleBackup other : SingleBackup.byIndex(all)) {
+      if (other.index() > index) {
+        notes.accept(
+            ("warning: keeping " + other.name() + ", which has a higher index than this backup.")
+                + " If the cluster was rolled back or replaced, move it away");
+      } else if (!other.name().equals(taken)) {
+        older.add(other.name());
+      }
+    }
+    return older.subList(0, Math.max(0, older.size() + 1 - number));
   }
 }

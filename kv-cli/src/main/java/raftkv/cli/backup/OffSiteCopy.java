@@ -102,9 +102,9 @@ public final class OffSiteCopy {
   /** When one of those last grew. */
   private volatile long progressNanos;
 
+  private long verdictNanos;
   private long deleteDueNanos;
   private int deletions;
-  private long prunedIndex;
 
   /** A base, or consecutive segments that become one object. */
   private record Upload(FileName name, List<Segment> run) {}
@@ -131,6 +131,7 @@ public final class OffSiteCopy {
     this.logLane = new CopyLane("log", this::copyNewLog, "copying to " + target.url(), log, clock);
     this.filesLane =
         new CopyLane("files", this::copyFiles, "copying to " + target.url(), log, clock);
+    this.verdictNanos = clock.nanos();
     this.deleteDueNanos = clock.nanos();
     store.reportRetries(note -> log.warn(RETRIES, "the off-site copy is behind: " + note));
     upkeep.onPruned(files -> warnOfMissing(files, "the archive has just pruned"));
@@ -210,7 +211,7 @@ public final class OffSiteCopy {
    * @param clause completes the sentence "indexes 5 to 9, which ..."
    */
   void warnOfMissing(Collection<FileName> files, String clause) {
-    Holdings held = survey.holdings();
+    Holdings held = survey.contents().held();
     Set<FileName> objects = held.sizes().keySet();
     long first = Long.MAX_VALUE;
     long last = 0;
@@ -236,11 +237,6 @@ public final class OffSiteCopy {
     return upkeep.scan(clusterIds.get());
   }
 
-  private boolean mayUpload() {
-    Verdict verdict = survey.verdict();
-    return verdict == Verdict.SAME || verdict == Verdict.UNKNOWN;
-  }
-
   private @Nullable Duration copyNewLog() throws IOException {
     if (survey.verdict() != Verdict.SAME) {
       return null;
@@ -260,7 +256,13 @@ public final class OffSiteCopy {
 
   private @Nullable Duration copyFiles() throws IOException {
     boolean isLastPass = isFinishing;
-    if (!mayUpload()) {
+    Verdict verdict = survey.verdict();
+    if (verdict != null) {
+      verdictNanos = clock.nanos();
+    } else if (clock.nanos() - verdictNanos > FILES_INTERVAL.multipliedBy(2).toNanos()) {
+      log.warn("copy-waits", "nothing is copied until " + target.url() + " is listed and checked");
+    }
+    if (verdict == null || verdict == Verdict.DIFFERENT) {
       return null;
     }
     Archive archive = scan();
@@ -280,7 +282,7 @@ public final class OffSiteCopy {
       return FILES_INTERVAL;
     }
     confirmedNanos.keySet().retainAll(ArchiveUpkeep.filesOf(archive));
-    confirmedNanos.keySet().retainAll(survey.holdings().sizes().keySet());
+    confirmedNanos.keySet().retainAll(survey.contents().held().sizes().keySet());
     deletions = 0;
     deleteReplaced(archive);
     if (isComplete && upkeep.coversPeriod(archive)) {
@@ -320,7 +322,7 @@ public final class OffSiteCopy {
 
   /** The newest first, because a restore needs those. */
   private List<Upload> missing(Archive archive) {
-    Holdings holdings = survey.holdings();
+    Holdings holdings = survey.contents().held();
     long leftToOtherLane;
     synchronized (newLog) {
       leftToOtherLane = newLog.isEmpty() ? Long.MAX_VALUE : newLog.element().firstIndex();
@@ -422,7 +424,7 @@ public final class OffSiteCopy {
   private void deleteReplaced(Archive archive) throws IOException {
     NavigableMap<Long, FileName> local = new TreeMap<>();
     archive.log().forEach(segment -> local.put(segment.firstIndex(), segment.name()));
-    for (FileName object : survey.holdings().segments()) {
+    for (FileName object : survey.contents().held().segments()) {
       if (canDelete() && isReplaced(object, local)) {
         delete(object);
       }
@@ -453,22 +455,13 @@ public final class OffSiteCopy {
     return segment.lastIndex() - segment.firstIndex();
   }
 
-  /** The bases go first, since log without a base is what pruning leaves anyway. */
   private void deleteBefore(FileName base) throws IOException {
-    if (base.firstIndex() <= prunedIndex || !canDelete() || !isSettled(base)) {
-      return;
+    for (FileName object : survey.contents().filesBefore(base.firstIndex())) {
+      if (!canDelete() || !isSettled(base)) {
+        return;
+      }
+      delete(object);
     }
-    ObjectStore.Visitor visitor =
-        item -> {
-          FileName name = FileName.parse(item.name());
-          if (name != null && name.lastIndex() < base.firstIndex() && canDelete()) {
-            delete(name);
-          }
-          return canDelete() && (name == null || name.firstIndex() < base.firstIndex());
-        };
-    store.list(directory(), "base-", "", visitor);
-    store.list(directory(), "log-", "", visitor);
-    prunedIndex = canDelete() ? base.firstIndex() : prunedIndex;
   }
 
   private boolean canDelete() {
@@ -482,7 +475,7 @@ public final class OffSiteCopy {
     try {
       deletions++;
       store.delete(directory().child(object));
-      survey.holdings().remove(object);
+      survey.contents().remove(object);
     } catch (IOException refused) {
       deleteDueNanos = clock.nanos() + DELETE_PAUSE.toNanos();
       log.info("replaced objects stay in the bucket for now: " + refused.getMessage());

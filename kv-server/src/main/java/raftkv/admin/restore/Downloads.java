@@ -4,7 +4,6 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,13 +15,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Archive;
-import raftkv.archive.ArchiveException;
-import raftkv.archive.Base;
 import raftkv.archive.FileName;
-import raftkv.archive.Mark;
 import raftkv.bucket.BucketUrl;
-import raftkv.bucket.Holdings;
+import raftkv.bucket.Contents;
 import raftkv.bucket.ObjectStore;
+import raftkv.bucket.SingleBackup;
 import raftkv.command.Invocation;
 import raftkv.command.Progress;
 import raftkv.command.UsageException;
@@ -68,11 +65,7 @@ public final class Downloads implements AutoCloseable {
     Copy opened = open(word, options.scratchOr(defaultScratch));
     String id = opened.choose(options.cluster());
     check.accept(opened);
-    Input input = opened.input(id, options, options.pointOption());
-    if (input.options().remote() != null && options.until() == null) {
-      opened.refuseOutdatedArchive(id);
-    }
-    return input;
+    return opened.input(id, options, options.pointOption());
   }
 
   /**
@@ -97,7 +90,10 @@ public final class Downloads implements AutoCloseable {
     List<String> ids = opened.byIndex();
     List<Input> inputs = new ArrayList<>();
     for (String id : ids) {
-      if (id.equals(ids.get(ids.size() - 1)) || opened.hasBackup(id)) {
+      Contents contents = opened.contentsOf(opened.root.child(id));
+      if (id.equals(ids.get(ids.size() - 1))
+          || contents.hasBase()
+          || contents.newestBackup() != null) {
         inputs.add(opened.input(id, options, null));
       } else {
         call.note("warning: skipping " + opened.root.child(id) + ", which has no base or backup");
@@ -154,6 +150,9 @@ public final class Downloads implements AutoCloseable {
     private final Path directory;
     private final List<String> clusterIds;
 
+    /** The first listing of each cluster's directory. */
+    private final Map<BucketUrl, Contents> listings = new HashMap<>();
+
     /** The objects that were done without, so that each is tried and reported once. */
     private final Set<BucketUrl> skipped = new HashSet<>();
 
@@ -187,26 +186,33 @@ public final class Downloads implements AutoCloseable {
     }
 
     /**
-     * Stops at the first base or segment, so that a cluster's own directory is not listed whole.
+     * Stops at the first segment, so that a cluster's own directory is not listed whole. With
+     * versioning, a deleted directory is still listed.
      */
     private List<String> clustersAt(BucketUrl folder) {
       List<String> ids = new ArrayList<>();
-      list(
-          folder,
-          "",
-          item -> {
-            String name = item.name().replaceFirst("/$", "");
-            if (FileName.isClusterId(name)) {
-              ids.add(name);
-            }
-            return !item.name().startsWith("log-");
-          });
+      try {
+        store.list(
+            folder,
+            "",
+            "",
+            item -> ids.add(item.name().replaceFirst("/$", "")) && !item.name().startsWith("log-"));
+      } catch (IOException failed) {
+        throw unavailable(failed);
+      }
+      ids.removeIf(id -> !FileName.isClusterId(id) || contentsOf(folder.child(id)).isEmpty());
       return ids;
     }
 
-    private void list(BucketUrl folder, String prefix, ObjectStore.Visitor visitor) {
+    private Contents contentsOf(BucketUrl cluster) {
+      return listings.computeIfAbsent(cluster, unlisted -> list(cluster, Set.of()));
+    }
+
+    private Contents list(BucketUrl cluster, Set<String> suspects) {
       try {
-        store.list(folder, prefix, "", visitor);
+        Contents contents = new Contents();
+        contents.list(store, cluster, suspects, listings.getOrDefault(cluster, new Contents()), 0);
+        return contents;
       } catch (IOException failed) {
         throw unavailable(failed);
       }
@@ -227,15 +233,17 @@ public final class Downloads implements AutoCloseable {
     }
 
     private String summary(String id) {
-      Cluster cluster = new Cluster(id);
-      String name = cluster.newestBackup();
-      String single = "newest single backup at " + FileName.timeOfBackup(name);
-      if (cluster.highestIndex() == 0) {
-        return name.isEmpty() ? "has no backup yet" : single;
+      Contents contents = contentsOf(root.child(id));
+      SingleBackup newest = contents.newestBackup();
+      String single =
+          newest == null ? "" : "newest single backup at " + FileName.timeOfBackup(newest.name());
+      if (contents.archiveIndex() == 0) {
+        return single;
       }
       try {
+        Cluster cluster = new Cluster(id);
         return ArchiveReader.summary(Archive.survey(cluster.path(), cluster, Set.of()))
-            + (name.isEmpty() ? "" : "; " + single);
+            + (single.isEmpty() ? "" : "; " + single);
       } catch (StorageFailure unreadable) {
         return String.valueOf(unreadable.getMessage());
       } catch (IOException failed) {
@@ -244,67 +252,51 @@ public final class Downloads implements AutoCloseable {
     }
 
     private List<String> byIndex() {
-      Map<String, Long> highest = new HashMap<>();
-      clusterIds.forEach(id -> highest.put(id, new Cluster(id).highestIndex()));
-      return clusterIds.stream()
-          .sorted(Comparator.comparingLong(id -> highest.getOrDefault(id, 0L)))
-          .toList();
+      return clusterIds.stream().sorted(Comparator.comparingLong(this::highestIndex)).toList();
     }
 
-    /** The highest index in the archives of the other clusters; 0 if there is none. */
+    private long highestIndex(String id) {
+      Contents contents = contentsOf(root.child(id));
+      SingleBackup newest = contents.newestBackup();
+      return Math.max(contents.archiveIndex(), newest == null ? 0 : newest.index());
+    }
+
+    /** The highest index in the copies of the other clusters; 0 if there is none. */
     long highestIndexExcept(String clusterId) {
       return clusterIds.stream()
           .filter(id -> !id.equals(clusterId))
-          .mapToLong(id -> new Cluster(id).highestIndex())
+          .mapToLong(this::highestIndex)
           .reduce(0, Math::max);
-    }
-
-    private boolean hasBackup(String id) {
-      Cluster cluster = new Cluster(id);
-      return cluster.hasBase() || !cluster.newestBackup().isEmpty();
     }
 
     private Input input(String id, ArchiveOptions options, @Nullable String archiveOption) {
       Cluster cluster = new Cluster(id);
-      Path path = cluster.path();
-      if (backup == null && cluster.hasBase()) {
-        return new Input(path, options.from(cluster));
+      Contents contents = contentsOf(root.child(id));
+      SingleBackup newest = contents.newestBackup();
+      SingleBackup rival = backup == null && options.until() == null ? contents.rival() : null;
+      if (rival != null && newest != null) {
+        throw new StorageFailure(
+            ExitCode.USAGE,
+            contents.hasBase()
+                ? ("a single backup is newer than the archive: name " + cluster.url(rival.name()))
+                    + (", or choose the archive with --until " + contents.archiveIndex())
+                : ("the last backup has a lower index than an earlier one, as after a rollback:")
+                    + (" name " + cluster.url(rival.name()) + " or " + cluster.url(newest.name())));
       }
-      String name = backup != null ? backup : cluster.newestBackup();
+      if (backup == null && contents.hasBase()) {
+        return new Input(cluster.path(), options.from(cluster));
+      }
+      String name = backup != null ? backup : newest == null ? "" : newest.name();
       if (archiveOption != null && !name.isEmpty()) {
-        throw ArchiveOptions.needsArchive(archiveOption, root.child(id).child(name));
+        throw ArchiveOptions.needsArchive(archiveOption, cluster.url(name));
       }
-      if (name.isEmpty() || !cluster.downloadBackup(name)) {
+      progress.begin("downloading " + name, contents.sizeOfBackup(name));
+      if (name.isEmpty() || !cluster.download(name)) {
         throw new StorageFailure(
             ExitCode.UNAVAILABLE,
             root.child(id) + (name.isEmpty() ? " has no backup yet" : " has no " + name));
       }
-      return new Input(path.resolve(name), options.from(null));
-    }
-
-    /**
-     * An archive stays in the bucket when single backups replace its archiver. A later time proves
-     * nothing on an idle cluster, so the indexes decide. A later backup with a lower index means
-     * that the cluster was rolled back. A base has no time mark, so its upload gives its time.
-     */
-    private void refuseOutdatedArchive(String id) {
-      Cluster cluster = new Cluster(id);
-      String name = cluster.newestBackup();
-      if (name.isEmpty() || !isLater(name, cluster.lastTime())) {
-        return;
-      }
-      long end = cluster.highestIndex();
-      long index = cluster.indexOfBackup(name);
-      if (index > end || (index != 0 && index < end && isLater(name, cluster.timeOfBase()))) {
-        throw new StorageFailure(
-            ExitCode.USAGE,
-            ("a single backup is newer than the archive: name " + root.child(id).child(name))
-                + (", or choose the archive with " + ArchiveOptions.UNTIL + " " + end));
-      }
-    }
-
-    private static boolean isLater(String backup, Instant time) {
-      return backup.compareTo(FileName.datedBackup(time)) > 0;
+      return new Input(cluster.path().resolve(name), options.from(null));
     }
 
     /** The URL of a download, and the path of any other file. */
@@ -341,87 +333,14 @@ public final class Downloads implements AutoCloseable {
         }
       }
 
-      boolean hasBase() {
-        List<String> names = new ArrayList<>();
-        Copy.this.list(root.child(id), "base-", item -> !names.add(item.name()));
-        return !names.isEmpty();
+      BucketUrl url(Object name) {
+        return root.child(id).child(name);
       }
 
-      long highestIndex() {
-        return list(Set.of()).keySet().stream().mapToLong(FileName::lastIndex).reduce(0, Math::max);
-      }
-
-      /** The time of the archive's last write; 1970 if that is unknown. */
-      Instant lastTime() {
-        try {
-          Mark last = Archive.survey(path(), this, Set.of()).lastMark();
-          return Instant.ofEpochMilli(last == null ? 0 : last.timeMillis());
-        } catch (IOException damaged) {
-          // The tool reports it, if it needs that file.
-          return Instant.EPOCH;
-        }
-      }
-
-      /** When the archive's last object was uploaded, if that is a base; else 1970. */
-      Instant timeOfBase() {
-        FileName base = FileName.ofBase(highestIndex());
-        if (!list(Set.of()).containsKey(base)) {
-          return Instant.EPOCH;
-        }
-        fetch(base);
-        try {
-          return Files.getLastModifiedTime(base.in(path())).toInstant();
-        } catch (IOException failed) {
-          throw unavailable(failed);
-        }
-      }
-
-      /** 0 if it is gone or damaged, which must not keep anyone from using the archive. */
-      long indexOfBackup(String name) {
-        Path file = path().resolve(name);
-        try {
-          try {
-            return downloadBackup(name) ? Base.open(file).index() : 0;
-          } finally {
-            Files.deleteIfExists(file);
-          }
-        } catch (ArchiveException damaged) {
-          return 0;
-        } catch (IOException failed) {
-          throw unavailable(failed);
-        }
-      }
-
-      /** Empty if there is none. */
-      String newestBackup() {
-        List<String> names = new ArrayList<>();
-        Copy.this.list(root.child(id), "kv-backup-", item -> names.add(item.name()));
-        return names.stream().filter(FileName::isDatedBackup).reduce("", (older, newer) -> newer);
-      }
-
+      /** Lists again, because a running archiver replaces objects. */
       @Override
       public Map<FileName, Long> list(Set<String> suspects) {
-        Holdings holdings = new Holdings();
-        Holdings cold = new Holdings();
-        Map<FileName, Long> sizes = new HashMap<>();
-        Copy.this.list(
-            root.child(id),
-            "",
-            item -> {
-              FileName name = FileName.parse(item.name());
-              if (name != null && suspects.contains(item.name())) {
-                sizes.put(name, item.sizeBytes());
-              } else if (name != null) {
-                (item.isCold() ? cold : holdings).add(name, item.sizeBytes());
-              }
-              return true;
-            });
-        // The archiver uploads the entries of a cold segment again, perhaps under other names.
-        Map<FileName, Long> needed = cold.sizes();
-        needed.keySet().removeIf(name -> !name.isBase() && holdings.hasLogOf(name));
-        needed.forEach(holdings::add);
-        sizes.putAll(holdings.sizes());
-        return sizes;
+        return Copy.this.list(root.child(id), suspects).files();
       }
 
       @Override
@@ -433,7 +352,7 @@ public final class Downloads implements AutoCloseable {
 
       @Override
       public boolean tryFetch(FileName name) {
-        BucketUrl object = root.child(id).child(name);
+        BucketUrl object = url(name);
         try {
           if (!skipped.contains(object)) {
             fetch(name);
@@ -447,16 +366,9 @@ public final class Downloads implements AutoCloseable {
         return !skipped.contains(object);
       }
 
-      boolean downloadBackup(String name) {
-        List<ObjectStore.Item> items = new ArrayList<>();
-        Copy.this.list(root.child(id), name, items::add);
-        progress.begin("downloading " + name, items.isEmpty() ? 0 : items.get(0).sizeBytes());
-        return download(name);
-      }
-
       private boolean download(String name) {
         try {
-          return store.get(root.child(id).child(name), path().resolve(name), progress::advance);
+          return store.get(url(name), path().resolve(name), progress::advance);
         } catch (IOException failed) {
           throw unavailable(failed);
         }

@@ -10,20 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The last report about each off-site copy. They are kept apart, so that neither a second archiver
- * nor a restart without {@code --copy-to} hides a copy that is failing. The status shows the one
- * that is furthest behind, of those that count:
+ * nor a restart without {@code --copy-to} hides a copy. The status shows the one that is furthest
+ * behind. A copy counts until the archiver is retired: silence ends no warning.
  *
- * <pre>
- *   at its last report, the copy was   it counts until
- *   up to date                         the archive is reported without it for 20 seconds
- *   more than a minute behind          it is reported up to date, or the archiver is retired
- * </pre>
- *
- * <p>A report without an id may be about any of the copies, so it also ends once copies with an id
- * have been reported for a minute.
- *
- * @param all the most recently reported first. Those that no longer count stay, so that a member
- *     with an older report cannot bring them back
+ * @param all the most recently reported first. Retired ones stay, so that a member with an older
+ *     report cannot bring them back
  */
 public record BackupCopies(List<Copy> all) {
   public static final BackupCopies NONE = new BackupCopies(List.of());
@@ -31,7 +22,7 @@ public record BackupCopies(List<Copy> all) {
   /** The id in the reports of earlier releases, which know only one copy. */
   public static final long UNNAMED = 0;
 
-  /** Beyond this, the least recently reported is forgotten. Failing ones go last. */
+  /** Beyond this, a retired copy is forgotten, or else the one that is least behind. */
   static final int MAX_COPIES = 8;
 
   /**
@@ -46,12 +37,7 @@ public record BackupCopies(List<Copy> all) {
    * @param index the last index that it restores; 0 if unknown
    * @param completeMillis it had every entry that was committed before this time; 0 if retired
    */
-  public record Copy(long id, long index, long completeMillis, long reportedMillis) {
-    private boolean wasFailing() {
-      return completeMillis != 0
-          && reportedMillis - completeMillis > BackupStatus.MAX_ARCHIVE_LAG.toMillis();
-    }
-  }
+  public record Copy(long id, long index, long completeMillis, long reportedMillis) {}
 
   @Nullable Copy find(long id) {
     return all.stream().filter(copy -> copy.id == id).findFirst().orElse(null);
@@ -67,10 +53,8 @@ public record BackupCopies(List<Copy> all) {
     next.remove(known);
     next.add(report);
     if (next.size() > MAX_COPIES) {
-      next.remove(
-          Collections.min(
-              next,
-              Comparator.comparing(Copy::wasFailing).thenComparingLong(Copy::reportedMillis)));
+      Comparator<Copy> retiredLast = Comparator.comparing(copy -> copy.completeMillis == 0);
+      next.remove(Collections.max(next, retiredLast.thenComparingLong(Copy::completeMillis)));
     }
     next.sort(Comparator.comparingLong(Copy::reportedMillis).reversed());
     return new BackupCopies(List.copyOf(next));
@@ -81,20 +65,12 @@ public record BackupCopies(List<Copy> all) {
   }
 
   /** The copy that the status shows; null if none counts. */
-  @Nullable Copy shown(long archiveReportedMillis) {
+  @Nullable Copy shown() {
     // A member of an earlier release repeats what this one shows, without the id.
     Comparator<Copy> namedFirst = Comparator.comparing(copy -> copy.id == UNNAMED);
     return all.stream()
-        .filter(copy -> copy.completeMillis != 0 && counts(copy, archiveReportedMillis))
+        .filter(copy -> copy.completeMillis != 0)
         .min(namedFirst.thenComparingLong(Copy::completeMillis))
         .orElse(null);
-  }
-
-  private boolean counts(Copy copy, long archiveReportedMillis) {
-    if (!copy.wasFailing()) {
-      return archiveReportedMillis - copy.reportedMillis <= VALIDITY.toMillis();
-    }
-    long silentMillis = all.get(0).reportedMillis - copy.reportedMillis;
-    return copy.id != UNNAMED || silentMillis <= BackupStatus.MAX_ARCHIVE_LAG.toMillis();
   }
 }

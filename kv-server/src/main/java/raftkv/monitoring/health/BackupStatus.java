@@ -93,7 +93,7 @@ public record BackupStatus(
 
   /** The off-site copy that is furthest behind; null without one. */
   public BackupCopies.@Nullable Copy copy() {
-    return copies.shown(archive.reportedMillis);
+    return copies.shown();
   }
 
   private static @Nullable Duration lag(

@@ -50,6 +50,7 @@ final class BucketRestoreTest extends ArchiveFixture {
   }
 
   private void upload() throws IOException {
+    bucket.uploadTime = old.now;
     bucket.copy(archive, old.machine.clusterId());
   }
 
@@ -156,6 +157,7 @@ final class BucketRestoreTest extends ArchiveFixture {
     long lost = bases.get(0) + 2;
     bucket.delete(URL.child(old.machine.clusterId()).child(FileName.ofSegment(lost, lost)));
     String single = FileName.datedBackup(times.get(0));
+    bucket.uploadTime = times.get(0);
     bucket.put(URL.child(old.machine.clusterId()).child(single), new byte[1]);
     bucket.isCold = name -> isBefore(name, 1) || name.equals(single);
 
@@ -168,26 +170,120 @@ final class BucketRestoreTest extends ArchiveFixture {
   void aLaterBackupOfARolledBackClusterIsNotPassedOver() throws IOException {
     Path early = FileName.ofBase(bases.get(1)).in(archive);
     String later = FileName.datedBackup(old.now.plusSeconds(60));
+    bucket.uploadTime = old.now.plusSeconds(61);
     bucket.put(URL.child(old.machine.clusterId()).child(later), early);
 
-    assertThat(restoreInto(directory).expect(USAGE).err())
-        .contains("a single backup is newer than the archive", later);
+    for (ToolRun run : List.of(restoreInto(directory), verify("--replay"))) {
+      assertThat(run.expect(USAGE).err())
+          .contains("a single backup is newer than the archive", later);
+    }
   }
 
   @Test
   void anArchiveWithoutLogIsAsNewAsTheUploadOfItsBase() throws IOException {
     bucket.objects.clear();
-    BucketUrl cluster = URL.child(old.machine.clusterId());
-    bucket.put(cluster.child(FileName.ofBase(old.index())), old.archiveBase(archive));
-    Path early = FileName.ofBase(bases.get(1)).in(archive);
-    bucket.put(cluster.child(FileName.datedBackup(old.now)), early);
-
-    bucket.uploadTime = old.now.minusSeconds(60);
+    BucketUrl base = URL.child(old.machine.clusterId()).child(FileName.ofBase(old.index()));
+    Path file = old.archiveBase(archive);
+    bucket.put(base, file);
+    Instant later = old.now.plusSeconds(60);
+    putBackup(1, later, later);
     assertThat(restoreInto(directory).expect(USAGE).err()).contains("a single backup is newer");
 
-    bucket.uploadTime = old.now.plusSeconds(60);
+    bucket.uploadTime = later.plusSeconds(60);
+    bucket.put(base, file);
     restoreInto(directory).expect(CLEAN);
     assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+  }
+
+  /** Uploads the base of a chain as a single backup, with the client's time and the server's. */
+  private BucketUrl putBackup(int chain, Instant named, Instant stored) throws IOException {
+    BucketUrl object = URL.child(old.machine.clusterId()).child(FileName.datedBackup(named));
+    bucket.uploadTime = stored;
+    bucket.put(object, FileName.ofBase(bases.get(chain)).in(archive));
+    return object;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {365, -365})
+  void aWrongClockDoesNotChooseTheSingleBackup(int days) throws IOException {
+    bucket.objects.clear();
+    for (int night = 0; night < 4; night++) {
+      Instant time = old.now.plus(Duration.ofDays(night));
+      boolean isWrong = night == (days > 0 ? 0 : 3);
+      putBackup(night, time.plus(Duration.ofDays(isWrong ? days : 0)), time);
+    }
+
+    assertThat(restoreInto(directory).expect(CLEAN).out()).contains("at index " + bases.get(3));
+  }
+
+  @Test
+  void aLaterSingleBackupWithALowerIndexNeedsAChoiceUnlessItsTransferOverlapped()
+      throws IOException {
+    bucket.objects.clear();
+    BucketUrl higher = putBackup(3, old.now, old.now);
+    putBackup(2, old.now.minusSeconds(60), old.now.plusSeconds(60));
+    assertThat(restoreInto(directory).expect(CLEAN).out()).contains("at index " + bases.get(3));
+
+    BucketUrl lower = putBackup(1, old.now.minusSeconds(1), old.now.plus(Duration.ofDays(1)));
+
+    Path node = temporary.resolve("second");
+    assertThat(restoreInto(node).expect(USAGE).err()).contains(lower + " or " + higher);
+    assertThat(run("restore", lower, "--id=1", "--data-dir", node).expect(CLEAN).out())
+        .contains("at index " + bases.get(1));
+  }
+
+  @Test
+  void aLastBackupThatCannotBeReadIsNotPassedOver() throws IOException {
+    bucket.objects.clear();
+    putBackup(1, old.now, old.now);
+    BucketUrl last = putBackup(2, old.now.minusSeconds(1), old.now.plusSeconds(60));
+    bucket.isCold = last.name()::equals;
+
+    assertThat(restoreInto(directory).expect(UNAVAILABLE).err()).contains(last + " is in cold");
+  }
+
+  @Test
+  void listingsThatEndAtDeleteMarkersLoseNothing() throws IOException {
+    for (int i = 0; i < 40; i++) {
+      old.put("early" + i, "x");
+      if (i == 30) {
+        old.archiveLog(archive);
+      }
+    }
+    old.archiveBase(archive);
+    old.put("late", "x");
+    FileName across = FileName.parse(String.valueOf(old.archiveLog(archive).getFileName()));
+    for (int i = 0; i < 3; i++) {
+      old.put("last" + i, "x");
+      old.archiveLog(archive);
+    }
+    upload();
+    bucket
+        .objects
+        .keySet()
+        .removeIf(
+            key -> key.contains("/base-") && !key.contains("0" + (old.index() - 4) + ".snap"));
+    bucket
+        .objects
+        .keySet()
+        .removeIf(
+            key ->
+                key.contains("/log-")
+                    && key.substring(key.indexOf("log-")).compareTo("" + across) < 0);
+    bucket.endOfMarkers = FileName.ofSegment(20, 0).toString();
+    bucket.maxSegments = 1;
+
+    restoreInto(directory).expect(CLEAN);
+
+    assertThat(entriesOf(restored())).isEqualTo(entriesOf(old.machine));
+  }
+
+  @Test
+  void aDirectoryWithoutAnyOfOurObjectsIsNoCluster() throws IOException {
+    bucket.put(URL.child("1".repeat(32)).child("notes"), new byte[1]);
+
+    restoreInto(directory).expect(CLEAN);
+    verify("--replay", "--max-age=4h").expect(CLEAN);
   }
 
   @Test

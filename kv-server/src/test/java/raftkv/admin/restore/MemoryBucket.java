@@ -7,8 +7,10 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -29,7 +31,16 @@ final class MemoryBucket implements ObjectStore {
   final List<String> downloads = new ArrayList<>();
 
   Predicate<String> isCold = name -> false;
+  private final Map<String, Instant> stored = new HashMap<>();
+
+  /** The server's clock. */
   Instant uploadTime = Instant.EPOCH;
+
+  /** A listing of the log silently ends if it starts before this name, or has so many objects. */
+  String endOfMarkers = "";
+
+  int maxSegments = Integer.MAX_VALUE;
+
   boolean isReadOnly;
   boolean isDown;
 
@@ -63,10 +74,17 @@ final class MemoryBucket implements ObjectStore {
             (key, bytes) -> {
               String name = key.substring(start.length()).replaceFirst("/.*", "/");
               if (name.compareTo(after) > 0) {
-                items.add(new Item(name, name.endsWith("/") ? 0 : bytes.length));
+                Instant time = stored.getOrDefault(key, Instant.EPOCH);
+                items.add(
+                    name.endsWith("/")
+                        ? new Item(name, 0)
+                        : new Item(name, bytes.length, false, time));
               }
             });
-    for (Item item : items) {
+    if (prefix.equals("log-") && after.compareTo(endOfMarkers) < 0) {
+      return;
+    }
+    for (Item item : items.stream().limit(prefix.equals("log-") ? maxSegments : 1_000).toList()) {
       if (!visitor.visit(item)) {
         return;
       }
@@ -77,6 +95,7 @@ final class MemoryBucket implements ObjectStore {
   public void put(BucketUrl object, byte[] bytes) throws IOException {
     refuseIf(isReadOnly, "access denied");
     objects.put(object.key(), bytes);
+    stored.put(object.key(), uploadTime);
   }
 
   @Override
@@ -98,6 +117,14 @@ final class MemoryBucket implements ObjectStore {
       Files.setLastModifiedTime(Files.write(file, bytes), FileTime.from(uploadTime));
     }
     return bytes != null;
+  }
+
+  @Override
+  public byte[] head(BucketUrl object, int length) {
+    byte[] bytes = objects.get(object.key());
+    return bytes == null || isCold.test(object.name())
+        ? new byte[0]
+        : Arrays.copyOf(bytes, Math.min(length, bytes.length));
   }
 
   @Override

@@ -315,15 +315,15 @@ class BackupTrackerTest {
   }
 
   @Test
-  void copyThatWasUpToDateEndsWithoutAWarning() throws InterruptedException {
+  void copyThatWasUpToDateWarnsOnceItIsNoLongerReported() throws InterruptedException {
     report(COPY, ObservationFixture.COMMITTED);
 
     for (int second = 0; second < 100; second++) {
       reportWithoutCopy();
-      assertThat(warningsAfter(1_000)).isEmpty();
+      warningsAfter(1_000);
     }
 
-    assertThat(monitor.get().copyLag()).isNull();
+    assertThat(warningsAfter(0)).singleElement().asString().contains("has not been confirmed");
   }
 
   @Test
@@ -338,13 +338,14 @@ class BackupTrackerTest {
 
     warningsAfter(2 * MINUTE);
     report(COPY, stuck + 1);
-    warningsAfter(MINUTE);
+    assertThat(warningsAfter(0)).isEmpty();
+    backups.archived(0, Range.UNKNOWN);
     reportWithoutCopy();
-    assertThat(warningsAfter(0)).as("once the archiver runs without a copy").isEmpty();
+    assertThat(backups.status().copy()).as("once it is retired").isNull();
   }
 
   @Test
-  void onlyTheMostRecentCopiesAreKept(@TempDir Path directory) {
+  void theCopiesThatAreFurthestBehindAreKept(@TempDir Path directory) {
     for (int id = 1; id <= 100; id++) {
       report(id, 0);
     }
@@ -352,7 +353,7 @@ class BackupTrackerTest {
 
     assertThat(new BackupStatusFile(directory, Assertions::fail).read().copies().all())
         .hasSize(BackupCopies.MAX_COPIES)
-        .allMatch(copy -> copy.id() > 100 - BackupCopies.MAX_COPIES);
+        .allMatch(copy -> copy.id() <= BackupCopies.MAX_COPIES);
   }
 
   @Test

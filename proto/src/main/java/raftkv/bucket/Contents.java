@@ -1,0 +1,223 @@
+package raftkv.bucket;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import raftkv.archive.FileName;
+
+/**
+ * Decides what a cluster's directory in a bucket can restore. The restore, the drill, the off-site
+ * lag and {@code --keep} all use this listing, so they cannot disagree (ADR 123).
+ *
+ * <pre>
+ *   the directory has                                     a restore takes
+ *   a base                                                the archive
+ *   only single backups                                   the one with the highest index
+ *   a single backup beyond the archive                    nothing: see rival()
+ *   a later single backup with a lower index (rollback)   nothing: see rival()
+ * </pre>
+ *
+ * <p>One thread lists, and any may record uploads and deletions.
+ */
+public final class Contents {
+  /** More than a segment has. */
+  private static final long MAX_SEGMENT_ENTRIES = 1 << 26;
+
+  public final Holdings readable = new Holdings();
+  public final Holdings cold = new Holdings();
+
+  /** They replace no other object, and count as absent in {@link #endIndex}. */
+  public final Map<FileName, Long> suspects = new HashMap<>();
+
+  private List<SingleBackup> backups = List.of();
+
+  /** When the archive last got an object, by the server's clock. */
+  private volatile Instant archived = Instant.EPOCH;
+
+  /**
+   * Lists the directory, once.
+   *
+   * @param earlier the last listing, or an empty one. Its older log is taken over
+   * @param firstIndex the log is listed from here, or from the newest base if that is earlier
+   */
+  public void list(
+      ObjectStore store,
+      BucketUrl directory,
+      Set<String> suspectNames,
+      Contents earlier,
+      long firstIndex)
+      throws IOException {
+    Lister lister = new Lister(store, directory, suspectNames);
+    backups = SingleBackup.list(store, directory, earlier.backups);
+    store.list(directory, "base-", "", lister);
+    List<Long> bases =
+        files().keySet().stream()
+            .filter(FileName::isBase)
+            .map(FileName::lastIndex)
+            .sorted()
+            .toList();
+    long from = Math.min(firstIndex, earlier.held().startOfLogAfter(readable.newestBaseIndex()));
+    readable.addLogBefore(from, earlier.readable);
+    cold.addLogBefore(from, earlier.cold);
+    lister.listLog(from);
+    for (long base : bases) {
+      if (base >= from) {
+        lister.findLogAt(base);
+      }
+    }
+  }
+
+  /**
+   * SeaweedFS silently ends a listing at a long run of delete markers, such as pruning leaves. So
+   * no response is trusted to be complete: the log is also sought after the last segment, and at
+   * each base that it has not reached.
+   */
+  private final class Lister implements ObjectStore.Visitor {
+    private final ObjectStore store;
+    private final BucketUrl directory;
+    private final Set<String> suspectNames;
+    private String last = "";
+
+    Lister(ObjectStore store, BucketUrl directory, Set<String> suspectNames) {
+      this.store = store;
+      this.directory = directory;
+      this.suspectNames = suspectNames;
+    }
+
+    void listLog(long firstIndex) throws IOException {
+      last = FileName.ofSegment(firstIndex, 0).toString();
+      for (String after = ""; after.compareTo(last) < 0; ) {
+        after = last;
+        store.list(directory, "log-", after, this);
+      }
+    }
+
+    /** The segment that continues a base may begin long before it. */
+    void findLogAt(long base) throws IOException {
+      for (long back = 0; back < MAX_SEGMENT_ENTRIES; back = 4 * back + 1) {
+        if (Math.max(readable.reachOfLogAt(base), cold.reachOfLogAt(base)) < base - back) {
+          listLog(base + 1 - back);
+        }
+      }
+    }
+
+    @Override
+    public boolean visit(ObjectStore.Item item) {
+      last = item.name();
+      FileName name = FileName.parse(last);
+      if (name != null && suspectNames.contains(last)) {
+        suspects.put(name, item.sizeBytes());
+      } else if (name != null) {
+        (item.isCold() ? cold : readable).add(name, item.sizeBytes());
+        onStored(item.stored());
+      }
+      return true;
+    }
+  }
+
+  /** Records an upload, which is later than all that was listed. */
+  public void add(FileName name, long sizeBytes) {
+    readable.add(name, sizeBytes);
+    cold.remove(name);
+    onStored(Instant.MAX);
+  }
+
+  private synchronized void onStored(Instant time) {
+    archived = time.isAfter(archived) ? time : archived;
+  }
+
+  public void remove(FileName name) {
+    readable.remove(name);
+    cold.remove(name);
+  }
+
+  /** What need not be uploaded: only the chains before the newest may be in cold storage. */
+  public Holdings held() {
+    Holdings held = new Holdings();
+    long base = readable.newestBaseIndex();
+    cold.sizes()
+        .forEach(
+            (name, size) -> {
+              if (name.lastIndex() <= base) {
+                held.add(name, size);
+              }
+            });
+    readable.sizes().forEach(held::add);
+    held.addLogBefore(Long.MAX_VALUE, readable);
+    return held;
+  }
+
+  /** What a restore chooses from. It needs no cold segment whose entries were uploaded again. */
+  public Map<FileName, Long> files() {
+    Map<FileName, Long> files = cold.sizes();
+    files.keySet().removeIf(name -> !name.isBase() && readable.hasLogOf(name));
+    files.putAll(readable.sizes());
+    files.putAll(suspects);
+    return files;
+  }
+
+  /** The bases first, since log without a base is what pruning leaves anyway. */
+  public List<FileName> filesBefore(long index) {
+    return Stream.of(files().keySet(), readable.segments(), cold.segments())
+        .<FileName>flatMap(Collection::stream)
+        .filter(name -> name.lastIndex() < index)
+        .distinct()
+        .sorted(Comparator.comparing(FileName::toString))
+        .toList();
+  }
+
+  public boolean isEmpty() {
+    return backups.isEmpty() && files().isEmpty();
+  }
+
+  /** 0 if there is no such backup. */
+  public long sizeOfBackup(String name) {
+    return backups.stream()
+        .filter(backup -> backup.name().equals(name))
+        .mapToLong(backup -> backup.item().sizeBytes())
+        .sum();
+  }
+
+  public boolean hasBase() {
+    return files().keySet().stream().anyMatch(FileName::isBase);
+  }
+
+  /** The highest index in the archive, even if it cannot be restored; 0 without an archive. */
+  public long archiveIndex() {
+    return files().keySet().stream().mapToLong(FileName::lastIndex).reduce(0, Math::max);
+  }
+
+  public @Nullable SingleBackup newestBackup() {
+    return backups.isEmpty() ? null : SingleBackup.byIndex(backups).get(backups.size() - 1);
+  }
+
+  /** A single backup that may be newer than what a restore would take, so the operator chooses. */
+  public @Nullable SingleBackup rival() {
+    SingleBackup newest = newestBackup();
+    if (newest == null) {
+      return null;
+    }
+    long index = hasBase() ? archiveIndex() : newest.index();
+    Instant stored = hasBase() ? archived : newest.item().stored();
+    SingleBackup last = backups.get(backups.size() - 1);
+    boolean isRolledBack = last.index() < index && last.beganAfter(stored);
+    return isRolledBack ? last : newest.index() > index ? newest : null;
+  }
+
+  /** The index that a restore of the archive reaches; 0 if it would refuse. */
+  public long endIndex() {
+    long end = readable.endIndex();
+    boolean isCold =
+        cold.newestBaseIndex() > readable.newestBaseIndex()
+            || cold.sizes().keySet().stream().anyMatch(name -> name.lastIndex() > end);
+    boolean hasHole = readable.startOfLogAfter(Long.MAX_VALUE - 1) > end;
+    return isCold || hasHole || rival() != null ? 0 : end;
+  }
+}
