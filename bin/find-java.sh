@@ -121,9 +121,11 @@ find_cache() {
   case "${KV_JAVA_OPTS:-} ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} ${_JAVA_OPTIONS:-}" in
     # Java does not start with options for both a cache and a class archive. A file of options may have either.
     *-XX:AOT*) archive= && return ;;
+    # Both are made for the short pointers that ZGC lacks.
+    *+UseZGC*) archive= && return ;;
     *-Xshare:* | *SharedArchiveFile=* | *ClassList* | *ArchiveClassesAtExit=* | *@* | *OptionsFile=* | *-XX:Flags=*) return ;;
     # With these, Java would reject the cache, and then lack the archive too.
-    *--add-* | *--patch-module* | *agent* | *FlightRecord* | *ZGC*) return ;;
+    *--add-* | *--patch-module* | *agent* | *FlightRecord*) return ;;
   esac
   set -- "${jar%.jar}-$java_build"-*.aot
   [ -e "$1" ] && name_cache 2>/dev/null && [ -r "$cache" ] || cache=

@@ -16,7 +16,7 @@
     <!-- The container image has no manual and no man pages. The Debian package needs them: set jdeb.skip too. -->
     <manual.skip>false</manual.skip>
     <!-- Java's own tools, too, for somebody who has to look into a running node. -->
-    <runtime.modules>java.base,java.desktop,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</runtime.modules>
+    <runtime.modules>java.base,java.desktop,java.instrument,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</runtime.modules>
   </properties>
 
   <dependencies>
