@@ -118,7 +118,7 @@ final class ChangeRules {
     if (progress == null || respondsAtOldAddress(progress)) {
       return new Refused(Reason.MEMBER_ALIVE);
     }
-    if (leader.awaitsAnswer(progress)) {
+    if (leader.contact.awaitsResponse(progress)) {
       return new ChangeResult.Wait();
     }
     return listNewMachine(id, address, membership.isReplica(id));
@@ -149,7 +149,7 @@ final class ChangeRules {
       }
     }
     if (id.equals(node.self())) {
-      List<NodeId> successors = leader.successors();
+      List<NodeId> successors = leader.transfer.successors();
       return successors.isEmpty()
           ? refuseOrWait(Reason.NO_SUCCESSOR, List.of())
           : new ChangeResult.TransferFirst(successors.get(0));
@@ -174,7 +174,7 @@ final class ChangeRules {
    * heard everybody, or a readmitted voter is about to report that it counts.
    */
   private ChangeResult refuseOrWait(Reason reason, List<NodeId> nodes) {
-    boolean isPremature = leader.isNew();
+    boolean isPremature = leader.contact.isNew();
     for (NodeId absent : nodes) {
       isPremature |= isAboutToCount(absent);
     }

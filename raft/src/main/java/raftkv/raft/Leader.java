@@ -8,24 +8,13 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leads its term: replicates (Raft §5.3), commits (Raft §5.4.2), confirms reads (Raft §8), steps
- * down when no majority answers (thesis §6.2), changes the members (thesis §4.1), and hands
- * leadership over when asked to (thesis §3.10).
+ * Leads its term: replicates (Raft §5.3), commits (Raft §5.4.2), confirms reads (Raft §8), and
+ * changes the members (thesis §4.1). It steps down when it has lost its {@link QuorumContact}, or
+ * after a {@link Transfer}.
  *
  * <p>Its own disk counts as one more replica, with what is durable on it. So the leader's write and
  * the replication overlap (thesis §10.2.1). With three voters, a follower may commit an entry
  * before this node does: see {@link Offers}.
- *
- * <p>A follower is silent from the arrival of its last answer, however long that took, so distance
- * and queues are not silence (ADR 112). Only the age in its appends, and the delay by offers, count
- * from when a round was sent.
- *
- * <pre>
- *   no majority has answered for        this leader
- *   a heartbeat interval and 250 ms     is overdue: its lease clock stops, and member changes wait
- *   an election timeout                 steps down if the links to a majority have broken
- *   2 s, and an election timeout        steps down
- * </pre>
  */
 final class Leader extends Role {
   /**
@@ -33,12 +22,6 @@ final class Leader extends Role {
    * slow link. A leader's first entry fits, which shows a follower a fork (safety rule 5.12).
    */
   private static final int REPEATED_PROBE_BYTES = 1 << 10;
-
-  /** How much later than expected the answers to a heartbeat may be; see {@link #isOverdue}. */
-  private static final long OVERDUE_NANOS = 250_000_000L;
-
-  /** A transfer takes two commits' time: the target catches up, and its request for votes comes. */
-  private static final int TRANSFER_COMMITS = 3;
 
   private record ReadAnswer(NodeId to, RaftMessage.ReadIndexReply reply) {}
 
@@ -54,22 +37,9 @@ final class Leader extends Role {
   /** A no-op that shows which voters can store entries, and when it was appended. */
   record TestWrite(long index, long nanos) {}
 
-  /** A leadership transfer that is under way (thesis §3.10). Nothing is proposed meanwhile. */
-  private static final class Transfer {
-    final NodeId target;
+  final QuorumContact contact;
+  final Transfer transfer;
 
-    /** When this leader gives up and goes on. */
-    final long deadlineNanos;
-
-    boolean sent;
-
-    Transfer(NodeId target, long deadlineNanos) {
-      this.target = target;
-      this.deadlineNanos = deadlineNanos;
-    }
-  }
-
-  private final long sinceNanos;
   private final long firstIndex;
   private final Followers followers;
   private final ReadQueue reads = new ReadQueue();
@@ -77,32 +47,19 @@ final class Leader extends Role {
   private final AdmissionRules admissionRules;
   private final List<ReadAnswer> answers = new ArrayList<>();
 
-  /** When a majority last began to follow: at the election, or after {@link #isOverdue}. */
-  private long followedSinceNanos;
-
   private long heartbeatNanos;
   private boolean heartbeatDue = true;
   private boolean announcementDue;
-  private @Nullable Transfer transfer;
-
-  /** The entry whose commit is being timed, or 0, and when it was sent. */
-  private long timedIndex;
-
-  private long timedSinceNanos;
-
-  /** How long the last timed entry took to commit: a round trip and an fsync. */
-  private long commitNanos;
-
   private TestWrite testWrite = new TestWrite(0, Progress.NEVER);
 
   /** Begins to lead. The caller appends the first entry of the term at {@code firstIndex} next. */
   Leader(RaftNode node, long firstIndex) {
     super(node);
-    this.sinceNanos = node.now();
-    this.followedSinceNanos = sinceNanos;
     this.firstIndex = firstIndex;
-    this.heartbeatNanos = sinceNanos + node.config().elections().heartbeatNanos();
+    this.heartbeatNanos = node.now() + node.config().elections().heartbeatNanos();
     this.followers = new Followers(node);
+    this.contact = new QuorumContact(node, followers, offers);
+    this.transfer = new Transfer(node, followers);
     this.admissionRules = new AdmissionRules(node, this, followers);
   }
 
@@ -121,10 +78,6 @@ final class Leader extends Role {
     return true;
   }
 
-  boolean isHandingOver() {
-    return transfer != null;
-  }
-
   Followers followers() {
     return followers;
   }
@@ -136,36 +89,6 @@ final class Leader extends Role {
   /** The latest membership in the log. */
   Membership membership() {
     return Check.present(node.stable().votingRules().membership(), "a leader's log has members");
-  }
-
-  /**
-   * Whether this leader has had its majority for less than an election timeout, so silence proves
-   * nothing yet.
-   */
-  boolean isNew() {
-    return node.now() - followedSinceNanos < node.longestTimeoutNanos();
-  }
-
-  /** Whether that follower may not have had the time to answer this new leader. */
-  boolean awaitsAnswer(Progress progress) {
-    return isNew() && progress.contactNanos() < followedSinceNanos;
-  }
-
-  /** Whether the answers of a majority are overdue. */
-  private boolean isOverdue() {
-    return node.now() - quorumHeardNanos() > toleratedDelayNanos();
-  }
-
-  /** See {@link RaftNode#isOverdue}. */
-  boolean areRoundsOverdue() {
-    long delayByOffers = quorumContactNanos() - confirmedNanos();
-    return isOverdue() || delayByOffers > toleratedDelayNanos();
-  }
-
-  private long toleratedDelayNanos() {
-    return node.config().elections().heartbeatNanos()
-        + node.lateness().extraNanos(awaitedLatenessNanos())
-        + OVERDUE_NANOS;
   }
 
   /**
@@ -184,33 +107,6 @@ final class Leader extends Role {
       offers.close(index);
       heartbeatDue |= node.stable().votingRules().changesBetween(before, index);
     }
-  }
-
-  /** Times one entry after the other, from its sending to its commit. */
-  private void timeCommit() {
-    if (timedIndex > 0 && node.commitIndex() >= timedIndex) {
-      commitNanos = node.now() - timedSinceNanos;
-      timedIndex = 0;
-    }
-    if (timedIndex == 0 && node.log().lastIndex() > node.commitIndex()) {
-      timedIndex = node.log().lastIndex();
-      timedSinceNanos = node.now();
-    }
-  }
-
-  /** When the answers of a majority last arrived. */
-  long quorumHeardNanos() {
-    return Math.max(sinceNanos, followers.heardByMajority());
-  }
-
-  /** The newest time at which a majority is known to have followed this leader. */
-  private long quorumContactNanos() {
-    return Math.max(sinceNanos, followers.contactByMajority());
-  }
-
-  /** When the newest confirmed round was sent. The commit index is complete as of then. */
-  private long confirmedNanos() {
-    return Math.min(quorumContactNanos(), offers.coveredNanos());
   }
 
   /**
@@ -240,7 +136,7 @@ final class Leader extends Role {
   }
 
   private MemberLevel ownLevel() {
-    long held = firstIndex == 1 ? Long.MAX_VALUE : node.now() - sinceNanos;
+    long held = firstIndex == 1 ? Long.MAX_VALUE : node.now() - contact.sinceNanos;
     return new MemberLevel(node.self(), node.config().newestLevel(), held);
   }
 
@@ -268,9 +164,7 @@ final class Leader extends Role {
     if (progress == null) {
       return;
     }
-    if (isOverdue()) {
-      followedSinceNanos = node.now();
-    }
+    contact.onResponse();
     progress.heard(
         reply.identity(), reply.abilities(), reply.round(), reads.sentNanos(reply.round()));
     progress.silentSince(node.now());
@@ -337,7 +231,7 @@ final class Leader extends Role {
   @Override
   ProposeResult propose(Bytes command, DiskSpace space) {
     boolean isFull = !node.abilities().mayAppend();
-    if (transfer != null || (isFull && !successors().isEmpty())) {
+    if (transfer.isRunning() || (isFull && !transfer.successors().isEmpty())) {
       return new ProposeResult.HandingOver();
     }
     if (space == DiskSpace.FREE && (isFull || !followers.hasSpaceOnMajority())) {
@@ -360,7 +254,7 @@ final class Leader extends Role {
       OptionalLong expectedIndex,
       Map<NodeId, String> startupAddresses,
       long arrivalNanos) {
-    return mayChangeMembers() && !isOverdue()
+    return mayChangeMembers() && !contact.isOverdue()
         ? new ChangeRules(node, this, startupAddresses).decide(change, expectedIndex, arrivalNanos)
         : new ChangeResult.Wait();
   }
@@ -372,7 +266,7 @@ final class Leader extends Role {
    */
   boolean mayChangeMembers() {
     long commit = node.commitIndex();
-    return transfer == null
+    return !transfer.isRunning()
         && commit >= firstIndex
         && !node.stable().votingRules().changesBetween(commit, node.log().lastIndex());
   }
@@ -429,30 +323,7 @@ final class Leader extends Role {
 
   @Override
   TransferResult transferTo(@Nullable NodeId wanted) {
-    List<NodeId> able = successors();
-    if (able.isEmpty() || (wanted != null && !able.contains(wanted))) {
-      return new TransferResult.NoTarget();
-    }
-    NodeId target = wanted == null ? able.get(0) : wanted;
-    long nanos = node.config().elections().timeoutMinNanos() + transferDelayNanos(target);
-    transfer = new Transfer(target, node.now() + nanos);
-    node.notice(new Notice.TransferStarted(target));
-    return new TransferResult.Started(target);
-  }
-
-  /** What the round trips and fsyncs of this cluster add to a transfer. */
-  long transferDelayNanos(NodeId target) {
-    long roundTrip = Check.present(followers.of(target), "it is a follower").roundTripNanos();
-    return Math.min(TRANSFER_COMMITS * Math.max(commitNanos, roundTrip), node.quorumTimeoutNanos());
-  }
-
-  private boolean mayTakeOver(Progress progress) {
-    return followers.responds(progress) && followers.counts(progress) && progress.mayLead();
-  }
-
-  /** The members that may take over, best first. */
-  List<NodeId> successors() {
-    return followers.successors(this::mayTakeOver);
+    return transfer.begin(wanted);
   }
 
   @Override
@@ -556,37 +427,27 @@ final class Leader extends Role {
 
   @Override
   long nextDeadlineNanos() {
-    Transfer running = transfer;
-    return running == null ? heartbeatNanos : Math.min(heartbeatNanos, running.deadlineNanos);
+    return Math.min(heartbeatNanos, transfer.deadlineNanos());
   }
 
   @Override
   void expireTimers() {
-    long silence = node.now() - quorumHeardNanos();
-    if (silence > toleratedSilenceNanos()) {
+    long silence = node.now() - contact.heardNanos();
+    if (silence > contact.toleratedSilenceNanos()) {
       node.notice(new Notice.QuorumLost(node.term(), silence));
       node.becomeFollower(null);
       return;
     }
-    Transfer running = transfer;
-    if (running != null && node.now() >= running.deadlineNanos) {
-      transfer = null;
-      node.notice(new Notice.TransferFailed(running.target));
-    }
+    transfer.expire();
     if (node.now() >= heartbeatNanos) {
       heartbeatNanos = node.now() + node.config().elections().heartbeatNanos();
       heartbeatDue = true;
       followers.dropDeparted();
       followers.all().forEach(Progress::retryProbe);
-      if (wantsToHandOver() && transfer == null) {
-        transferTo(null);
+      if (wantsToHandOver() && !transfer.isRunning()) {
+        transfer.begin(null);
       }
     }
-  }
-
-  /** A majority that is still connected may be held up by its links or disks, and gets longer. */
-  private long toleratedSilenceNanos() {
-    return followers.isMajorityLinked() ? node.quorumTimeoutNanos() : node.longestTimeoutNanos();
   }
 
   /**
@@ -612,9 +473,9 @@ final class Leader extends Role {
 
   @Override
   void emit(ReadyBuilder ready) {
-    timeCommit();
+    transfer.timeCommit();
     long number = reads.upcomingRound();
-    long age = node.now() - quorumContactNanos();
+    long age = node.now() - contact.contactNanos();
     Round round = new Round(number, age, heartbeatDue || reads.wantsRound());
     heartbeatDue = false;
     boolean sent = false;
@@ -631,7 +492,7 @@ final class Leader extends Role {
       confirmReads();
     }
     emitReadAnswers(ready);
-    emitTimeoutNow(ready);
+    transfer.emit(ready);
   }
 
   /**
@@ -703,7 +564,7 @@ final class Leader extends Role {
    * top.
    */
   private long contactAgeNanos(Progress progress, Round round) {
-    long ownAge = node.now() - Math.max(sinceNanos, progress.contactNanos());
+    long ownAge = node.now() - Math.max(contact.sinceNanos, progress.contactNanos());
     long age = Math.max(round.quorumContactAgeNanos(), followers.responds(progress) ? ownAge : 0);
     return age + node.now() - Math.min(node.now(), offers.coveredNanos());
   }
@@ -740,19 +601,5 @@ final class Leader extends Role {
       ready.send(answer.to(), answer.reply());
     }
     answers.clear();
-  }
-
-  private void emitTimeoutNow(ReadyBuilder ready) {
-    Transfer running = transfer;
-    if (running == null) {
-      return;
-    }
-    Progress progress = followers.of(running.target);
-    long lastIndex = node.log().lastIndex();
-    if (progress != null && !running.sent && progress.matchIndex() >= lastIndex) {
-      running.sent = true;
-      ready.send(running.target, new RaftMessage.TimeoutNow(lastIndex));
-      node.notice(new Notice.TransferSent(running.target));
-    }
   }
 }

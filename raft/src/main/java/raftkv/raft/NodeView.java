@@ -101,7 +101,7 @@ public record NodeView(
     long contact = NEVER;
     long freshAsOf = NEVER;
     if (leader != null) {
-      contact = leader.quorumHeardNanos();
+      contact = leader.contact.heardNanos();
     } else if (role instanceof Follower follower) {
       contact = follower.leaderContactNanos();
       freshAsOf = follower.freshAsOfNanos();
@@ -119,13 +119,13 @@ public record NodeView(
         node.stable().durableIndex(),
         log.appliedIndex(),
         log.firstIndex(),
-        leader != null && leader.isHandingOver(),
+        leader != null && leader.transfer.isRunning(),
         contact,
         freshAsOf,
         node.lateness().ownNanos(),
         node.patientTimeoutNanos(),
         leader == null ? List.of() : peersOf(leader, node.now()),
-        leader == null ? List.of() : leader.successors(),
+        leader == null ? List.of() : leader.transfer.successors(),
         node.configuration(),
         node.standing(),
         leader == null ? 0 : Math.max(0, leader.followers().rollCall().spare()),

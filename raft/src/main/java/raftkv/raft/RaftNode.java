@@ -435,8 +435,8 @@ public final class RaftNode {
    * 112), or of the holder of an offer. It must not conclude anything from silence meanwhile: it
    * may be the one that nobody reaches.
    */
-  public boolean isOverdue() {
-    return role instanceof Leader leader && leader.areRoundsOverdue();
+  public boolean areRoundsDelayed() {
+    return role instanceof Leader leader && leader.contact.areRoundsDelayed();
   }
 
   /**
@@ -508,7 +508,7 @@ public final class RaftNode {
 
   /** On a leader: what round trips and fsyncs add to a transfer to that successor. Otherwise 0. */
   public long transferDelayNanos(NodeId successor) {
-    return role instanceof Leader leader ? leader.transferDelayNanos(successor) : 0;
+    return role instanceof Leader leader ? leader.transfer.delayNanos(successor) : 0;
   }
 
   /** How long a leader waits for a majority that is connected, but does not answer or store. */

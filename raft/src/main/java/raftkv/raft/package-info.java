@@ -35,7 +35,9 @@
  *   Role              what all roles have, and the table of their changes
  *   Follower          follows the leader of its term
  *   Candidate         asks for pre-votes, then for votes
- *   Leader            replicates, commits, confirms reads, hands over
+ *   Leader            replicates, commits, confirms reads
+ *   QuorumContact     how recently a majority has followed the leader
+ *   Transfer          hands leadership over
  *   MessageRules      terms and votes: the rules that hold in every role
  *   OwedReplies       replies that do not depend on the role
  *   ElectionTimer     when a node campaigns

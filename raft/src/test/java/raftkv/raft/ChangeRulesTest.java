@@ -75,10 +75,10 @@ class ChangeRulesTest {
     leader.pass(1_000);
     MemberChange replace = new MemberChange.Replace(id(3), "other:1");
 
-    assertThat(leader.core().isOverdue()).isTrue();
+    assertThat(leader.core().areRoundsDelayed()).isTrue();
     assertThat(ask(replace)).isEqualTo(new ChangeResult.Wait());
     answerTheNextHeartbeat();
-    assertThat(leader.core().isOverdue()).isFalse();
+    assertThat(leader.core().areRoundsDelayed()).isFalse();
     assertThat(ask(replace)).as("3 may be about to answer too").isEqualTo(new ChangeResult.Wait());
 
     for (int i = 0; i < 7; i++) {

@@ -59,7 +59,9 @@ final class ScriptSights {
   private void freshness(TestNode node) {
     if (node.core().isLeader()) {
       trace.line(
-          node.id + " has rounds that are " + (node.core().isOverdue() ? "overdue" : "on time"));
+          node.id
+              + " has rounds that are "
+              + (node.core().areRoundsDelayed() ? "overdue" : "on time"));
     } else {
       long ageMillis = (node.clockNanos() - node.core().view().freshAsOfNanos()) / MILLISECOND;
       trace.line(node.id + " has a state of " + ageMillis + " ms ago");

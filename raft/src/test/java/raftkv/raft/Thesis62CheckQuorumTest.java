@@ -17,7 +17,7 @@ class Thesis62CheckQuorumTest {
     PaperNode node = leader();
     for (int i = 0; i < 34; i++) {
       assertThat(node.core().isLeader()).isTrue();
-      assertThat(node.core().isOverdue()).isEqualTo(i > 5);
+      assertThat(node.core().areRoundsDelayed()).isEqualTo(i > 5);
       node.pass(60);
       node.hearAck(2, 1, i + 1);
     }
@@ -51,7 +51,7 @@ class Thesis62CheckQuorumTest {
     }
 
     assertThat(node.core().isLeader()).isTrue();
-    assertThat(node.core().isOverdue()).isFalse();
+    assertThat(node.core().areRoundsDelayed()).isFalse();
     assertThat(node.last(2, RaftMessage.AppendEntries.class).quorumContactAgeNanos())
         .isEqualTo(node.core().now() - began);
   }

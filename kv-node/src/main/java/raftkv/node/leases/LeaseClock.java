@@ -183,7 +183,7 @@ final class LeaseClock {
 
   /** Does one turn's share of the work, and schedules the next turn that is needed. */
   void check() {
-    if (context.raft.isOverdue()) {
+    if (context.raft.areRoundsDelayed()) {
       stoppedAtNanos = OptionalLong.of(nowNanos());
       return;
     }

@@ -50,7 +50,7 @@ public final class RequestRouters {
 
   /** Continues with held and queued writes before the turn takes new ones. */
   public void beforeRequests() {
-    writes.releaseHeld();
+    writes.leading.releaseHeld();
     writes.forwardQueued();
   }
 
@@ -75,7 +75,7 @@ public final class RequestRouters {
     }
     leader = now;
     term = context.raft.term();
-    writes.checkLeadership();
+    writes.leading.checkLeadership();
     transfers.checkLeadership();
     writes.routeWaiting();
   }
@@ -91,20 +91,20 @@ public final class RequestRouters {
    * for an index in the snapshot.
    */
   public void onRestored(LogPosition position) {
-    writes.onJump(position);
+    writes.endWrites(Cause.SNAPSHOT);
+    writes.leading.onJump(position);
     applied.reached(position.index());
   }
 
   /** Answers all requests because the process ends. */
   public void endAll() {
-    Refusal stopping = Refusal.notReady("stopping");
-    writes.endAll(Cause.STOPPING, stopping);
-    endAllButWrites(stopping);
+    writes.endWrites(Cause.STOPPING);
+    endAllButWrites(WriteRouter.STOPPING);
   }
 
   /** Answers the requests that this node can no longer serve, because it is not a member. */
   public void onSuspended(Refusal refusal) {
-    writes.onSuspended();
+    writes.endWrites(Cause.REMOVED);
     endAllButWrites(refusal);
   }
 
@@ -119,7 +119,7 @@ public final class RequestRouters {
    * is right.
    */
   public void onDiverged() {
-    writes.onDiverged();
+    writes.endWrites(Cause.FENCED);
     reads.onDiverged();
   }
 }

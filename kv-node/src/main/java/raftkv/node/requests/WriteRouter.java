@@ -1,5 +1,6 @@
 package raftkv.node.requests;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -9,8 +10,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Cause;
-import raftkv.errors.Refusal.Reason;
-import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.WriteRequest;
 import raftkv.node.requests.WriteCall.State;
 import raftkv.node.turn.DeadlineQueue.Deadline;
@@ -18,30 +17,23 @@ import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequests;
-import raftkv.ports.Budget;
 import raftkv.ports.Fence;
 import raftkv.ports.FormatLevel;
-import raftkv.ports.StateMachine;
-import raftkv.ports.StateMachine.Mark;
 import raftkv.ports.Transport.ForwardRequest;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
-import raftkv.raft.Check;
-import raftkv.raft.DiskSpace;
-import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
-import raftkv.raft.ProposeResult;
 import raftkv.raft.RaftConfig;
 
 /**
- * Brings each write to the leader and waits until it is decided (safety rules 3.1 to 3.4). Proposes
- * the write on this node if it leads, else forwards it to the leader. Waits during elections until
- * the deadline. Answers each write exactly once. Owned by the loop.
+ * Brings each write to the leader and waits until it is decided (safety rules 3.1 to 3.4). {@link
+ * LeaderWrites} proposes it if this node leads; otherwise {@link Forwarding} sends it on. Waits
+ * during elections until the deadline. Answers each write exactly once. Owned by the loop.
  *
  * <p>A write can wait in seven places, listed in the order of its path. Each guards another
- * resource. The last three are in this class, where at most 16,384 requests may be open.
+ * resource. The last three belong to this class, where at most 16,384 requests may be open.
  *
  * <pre>
  *   where and who       for what           bound              ends when         refusal
@@ -73,23 +65,18 @@ import raftkv.raft.RaftConfig;
  * leader. A write whose caller has gone is dropped instead of being proposed or forwarded (ADR 86).
  */
 public final class WriteRouter {
+  static final Refusal STOPPING = Refusal.notReady("stopping");
+
   private static final Refusal NO_ROOM_AT_LEADER =
       Refusal.overloaded("writes in flight to the leader");
 
-  private static final String VALUE_BACKLOG = "writes waiting for values";
+  final LeaderWrites leading;
 
-  private static final long RESEND_NANOS = 100_000_000;
-
+  private final Forwarding forwarding;
   private final NodeContext context;
   private final NodePorts ports;
 
   private final PendingRequests<Written, WriteCall> requests;
-  private final WriteAdmission admission;
-  private final HeldWrites held;
-
-  private final PendingProposals pending = new PendingProposals();
-
-  private final ForwardedWrites forwarded;
   private final WaitingWrites waiting;
 
   private @Nullable Deadline reroute;
@@ -97,30 +84,18 @@ public final class WriteRouter {
   /** Created up front: linking a lambda takes milliseconds, which would delay a first failover. */
   private final Runnable rerouteTask = this::onReroute;
 
-  private long ledTerm;
-
-  /** Limits the answers to undecided writes that were proposed on this node. */
-  private final Budget answers;
-
-  /** Forwarded writes without an id from level 2 on, and all from level 6 on. */
-  private final MarkedWrites marked;
-
-  private final ProposedMarks proposedMarks = new ProposedMarks();
-
   WriteRouter(
       NodeContext context,
       NodePorts ports,
       BooleanSupplier snapshotOverdue,
       Supplier<ValueCheck> values,
       LongSupplier random) {
-    this.marked = new MarkedWrites(random);
-    this.forwarded = new ForwardedWrites(ports.machine());
     this.context = context;
     this.ports = ports;
     this.requests = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
-    this.admission = new WriteAdmission(context, ports, snapshotOverdue, values);
-    this.held = new HeldWrites(context.config);
-    this.answers = Budget.ofBytes(context.config.maxAnswerBytes());
+    WriteAdmission admission = new WriteAdmission(context, ports, snapshotOverdue, values);
+    this.leading = new LeaderWrites(this, context, ports, admission);
+    this.forwarding = new Forwarding(this, context, ports, random);
     this.waiting = new WaitingWrites(context.config.maxQueuedBytes());
   }
 
@@ -172,7 +147,7 @@ public final class WriteRouter {
   }
 
   /** Every wait ends here, or in {@link #forwardQueued}. */
-  private void route(WriteCall call) {
+  void route(WriteCall call) {
     Refusal closed = context.state.refusal();
     Fence doubt = context.state.doubt();
     if (closed != null) {
@@ -194,7 +169,7 @@ public final class WriteRouter {
       // Leadership is being transferred to another node.
       await(call);
     } else {
-      propose(call);
+      leading.propose(call);
     }
   }
 
@@ -204,10 +179,10 @@ public final class WriteRouter {
       finish(call, Refusal.notLeader());
     } else if (leader == null || (call.wasForwarded() && isTooLate(call))) {
       await(call);
-    } else if (waiting.hasQueued() || !forwarded.hasRoomFor(call, leader)) {
+    } else if (waiting.hasQueued() || !forwarding.hasRoomFor(call, leader)) {
       queue(call);
     } else {
-      forward(call, leader);
+      forwarding.forward(call, leader);
     }
   }
 
@@ -220,128 +195,7 @@ public final class WriteRouter {
     return call.request.deadlineNanos() - context.now() < context.config.rerouteNanos();
   }
 
-  private void propose(WriteCall call) {
-    if (call.onlyInTerm != 0 && call.onlyInTerm != context.raft.term()) {
-      finish(call, Refusal.notLeader());
-      return;
-    }
-    Mark mark = markOf(call);
-    if (mark != null && proposedMarks.mayContain(mark)) {
-      // Its sender sees the first copy's fate in the log.
-      finish(call, call.unknown(Cause.LINK_LOST));
-      return;
-    }
-    StateMachine.Examined command = ports.machine().examine(call.command());
-    boolean mayHaveRisen = context.doesLevelRise() || !context.raft.hasAppliedFirstEntry();
-    if (command.level() > ports.machine().level() && mayHaveRisen) {
-      // The entry that raises the level may be committed, and not applied here yet (safety rule
-      // 5.9).
-      await(call);
-      return;
-    }
-    Refusal refusal = admission.refusal(command, call);
-    if (refusal != null) {
-      refuse(call, refusal);
-      return;
-    }
-    if (waitsForValues(call, command)) {
-      return;
-    }
-    int answer = command.answerBytes();
-    String backlog = backlog(call, answer);
-    if (backlog != null) {
-      hold(call, answer, backlog);
-      return;
-    }
-    DiskSpace wanted = command.freesSpace() ? DiskSpace.RESERVE : DiskSpace.FREE;
-    onProposed(call, answer, context.raft.propose(call.command(), wanted));
-  }
-
-  private void refuse(WriteCall call, Refusal refusal) {
-    if (admission.postpones(call, refusal)) {
-      await(call);
-    } else {
-      finish(call, refusal);
-    }
-  }
-
-  /** Holds a write until its values are loaded, and all later writes behind it (ADR 60). */
-  private boolean waitsForValues(WriteCall call, StateMachine.Examined command) {
-    if (call.state() != State.HELD) {
-      boolean waits = admission.loadsValues(command, call) || held.anyWaitsForValues();
-      if (waits && held.offerForValues(call)) {
-        call.becomesHeld(VALUE_BACKLOG);
-      } else if (waits) {
-        finish(call, Refusal.overloaded(VALUE_BACKLOG));
-      }
-      return waits;
-    }
-    if (held.waitsForValues(call)) {
-      if (admission.loadsValues(command, call)) {
-        return true;
-      }
-      held.remove(call);
-      call.becomes(State.WAITING);
-    }
-    return false;
-  }
-
-  /** The mark that another node gave the write, or null. */
-  private @Nullable Mark markOf(WriteCall call) {
-    return call.onlyInTerm == 0 ? null : ports.machine().markOf(call.command());
-  }
-
-  private void onProposed(WriteCall call, int answer, ProposeResult result) {
-    if (result instanceof ProposeResult.Accepted accepted) {
-      call.becomesProposed(answer);
-      if (answer > 0) {
-        answers.add(answer);
-      }
-      Mark mark = markOf(call);
-      if (mark != null) {
-        proposedMarks.add(mark);
-      }
-      pending.add(accepted.position(), call);
-      ledTerm = accepted.position().term();
-    } else if (result instanceof ProposeResult.Overloaded) {
-      hold(call, answer, "uncommitted proposals");
-    } else if (result instanceof ProposeResult.DiskFull) {
-      refuse(call, admission.shortage());
-    } else {
-      boolean later =
-          result instanceof ProposeResult.HandingOver || result instanceof ProposeResult.NotLeader;
-      Check.that(later, "the result is HandingOver or NotLeader");
-      await(call);
-    }
-  }
-
-  /** Returns what the write has to wait for before it is proposed, or null. */
-  private @Nullable String backlog(WriteCall call, int answer) {
-    WriteCall ahead = call.state() == State.HELD ? null : held.ahead(answer);
-    if (ahead != null) {
-      return ahead.backlog();
-    }
-    return answer > 0 && !answers.hasRoom(answer)
-        ? "entries to be answered with"
-        : admission.backlog();
-  }
-
-  private void hold(WriteCall call, int answer, String backlog) {
-    if (call.state() == State.HELD || held.offer(call, answer)) {
-      call.becomesHeld(backlog);
-    } else {
-      finish(call, Refusal.overloaded(backlog));
-    }
-  }
-
-  /** Routes held writes as far as this node has caught up, or no longer leads. */
-  void releaseHeld() {
-    if (!held.isEmpty() && held.release(this::route)) {
-      context.wake();
-    }
-  }
-
-  private void await(WriteCall call) {
+  void await(WriteCall call) {
     if (mayWait(call)) {
       call.becomes(State.WAITING);
       waiting.add(call);
@@ -376,7 +230,7 @@ public final class WriteRouter {
   }
 
   /** For a write that returns after leadership has changed: the new leader needs no backoff. */
-  private void rerouteNow() {
+  void rerouteNow() {
     if (reroute != null) {
       context.deadlines.cancel(reroute);
     }
@@ -394,30 +248,6 @@ public final class WriteRouter {
     waiting.takeAll().forEach(this::route);
   }
 
-  // Forwarding.
-
-  private void forward(WriteCall call, NodeId leader) {
-    boolean mayApplyFirst =
-        FormatLevel.of(ports.machine().level()).allowsOffers() && context.state.mayGiveResults();
-    boolean marks = mayApplyFirst || findsItsFateHere(call);
-    send(call, leader, marks ? marked.add(call, context.raft.term()) : null);
-  }
-
-  private void send(WriteCall call, NodeId leader, @Nullable Mark mark) {
-    long remaining = RequestDeadline.shortened(call.request.deadlineNanos() - context.now());
-    ForwardRequest request =
-        new ForwardRequest(
-            mark == null ? call.command() : ports.machine().marked(call.command(), mark),
-            call.request.identified(),
-            remaining,
-            mark == null ? 0 : context.raft.term(),
-            call.request.abandoned());
-    int copy = call.becomesForwarded();
-    forwarded.add(call, leader);
-    long term = context.raft.term();
-    ports.transport().forward(leader, request, reply -> onForwardReply(call, copy, term, reply));
-  }
-
   /** Forwards queued writes as far as the leader accepts more. */
   void forwardQueued() {
     NodeId leader = context.raft.leader();
@@ -425,130 +255,33 @@ public final class WriteRouter {
       return; // All waiting writes are routed again later.
     }
     WriteCall next = waiting.firstQueued();
-    while (next != null && forwarded.hasRoomFor(next, leader)) {
+    while (next != null && forwarding.hasRoomFor(next, leader)) {
       waiting.removeFirstQueued();
       if (next.isAbandoned()) {
         finish(next, Refusal.abandoned());
       } else if (isTooLate(next)) {
         finish(next, NO_ROOM_AT_LEADER);
       } else {
-        forward(next, leader);
+        forwarding.forward(next, leader);
       }
       next = waiting.firstQueued();
     }
-  }
-
-  /** Called between two turns, so it schedules the next one. */
-  private void onForwardReply(WriteCall call, int copy, long term, Outcome<Written> reply) {
-    context.wake();
-    if (copy != call.copy()) {
-      return; // That copy was certainly not applied, and another one is under way.
-    }
-    forwarded.remove(call);
-    if (call.isDone()) {
-      return;
-    }
-    Check.that(call.state() == State.FORWARDED, "a reply belongs to a forwarded write");
-    boolean unknown = reply.isRefusedFor(Reason.OUTCOME_UNKNOWN);
-    boolean undecided = unknown || (call.isResent() && !reply.isDone());
-    if (undecided && call.mark != null && !call.request.identified()) {
-      watch(call);
-      return;
-    }
-    marked.forget(call);
-    if (isNotTaken(reply)) {
-      // It was certainly not proposed, so even a write without an id may be sent again (safety rule
-      // 3.3).
-      await(call);
-    } else if (!unknown) {
-      finish(call, reply);
-    } else if (call.request.identified()) {
-      call.leaveCopyUndecided();
-      await(call);
-    } else {
-      finish(call, call.unknown(Cause.LINK_LOST));
-    }
-    if (call.state() == State.WAITING && term != context.raft.term()) {
-      rerouteNow();
-    }
-  }
-
-  /**
-   * Waits until this node applies the write or an entry of a later term (safety rule 3.5). Neither
-   * happens if the copy was lost and the leader stays, so it is resent meanwhile (ADR 54).
-   */
-  private void watch(WriteCall call) {
-    call.becomes(State.WATCHED);
-    if (FormatLevel.of(ports.machine().level()).resendsWrites()) {
-      context.deadlines.at(context.now() + RESEND_NANOS, () -> resend(call));
-    }
-  }
-
-  private void resend(WriteCall call) {
-    Mark mark = marked.markIn(context.raft.term(), call);
-    if (call.state() != State.WATCHED || mark == null) {
-      return;
-    }
-    NodeId leader = context.raft.leader();
-    if (call.isAbandoned()) {
-      finish(call, call.unknown(Cause.LINK_LOST));
-    } else if (leader != null && forwarded.hasRoomFor(call, leader)) {
-      send(call, leader, mark);
-    } else {
-      watch(call);
-    }
-  }
-
-  /**
-   * Whether the other node certainly did not propose the write, and another attempt may succeed.
-   */
-  private static boolean isNotTaken(Outcome<Written> reply) {
-    return reply.isRefusedFor(Reason.NOT_LEADER)
-        || reply.isRefusedFor(Reason.NO_LEADER)
-        || reply.isRefusedFor(Reason.NOT_READY)
-        || reply.isRefusedFor(Reason.STATE_DIVERGED);
   }
 
   // Decisions.
 
   /** Called when the entry was applied, with the state machine's answer. */
   public void onApplied(LogEntry entry, Bytes answer) {
-    LogPosition position = entry.position();
-    for (PendingProposals.Decided decided : pending.takeDecided(position)) {
-      if (decided.applied()) {
-        finish(decided.call(), Outcome.of(new Written(position, answer, false)));
-      } else if (findsItsFateHere(decided.call())) {
-        sendAgain(decided.call());
-      } else {
-        finish(decided.call(), Refusal.dropped());
-      }
-    }
-    if (!marked.isEmpty()) {
-      watchMarked(entry, answer);
-    }
-    if (!held.isEmpty()) {
-      context.wake();
-    }
-  }
-
-  private void watchMarked(LogEntry entry, Bytes answer) {
-    if (entry.kind() == EntryKind.COMMAND) {
-      WriteCall met = marked.takeApplied(ports.machine().markOf(entry.body()));
-      if (met != null) {
-        // The leader may still be working on it, so it keeps its slot until the reply comes.
-        met.becomes(State.DONE);
-        finish(met, Outcome.of(new Written(entry.position(), answer, false)));
-      }
-    }
-    marked.takeDropped(entry.term()).forEach(this::sendAgain);
+    leading.onApplied(entry.position(), answer);
+    forwarding.onApplied(entry, answer);
   }
 
   /**
-   * Whether this node waits for the fate of the write itself instead of calling it unknown. Only
-   * for writes without an id, which must not be sent twice, and only from level 2 on. A fenced
-   * replica must not answer from its own state (safety rule 7.1).
+   * Whether this node learns the outcome from its log, instead of calling it unknown. Only for
+   * writes without an id, which must not be sent twice, and only from level 2 on. A fenced replica
+   * must not answer from its own state (safety rule 7.1).
    */
-  private boolean findsItsFateHere(WriteCall call) {
+  boolean readsOutcomeFromLog(WriteCall call) {
     return !call.request.identified()
         && call.request.routing() == WriteRequest.Routing.ANY
         && context.state.mayGiveResults()
@@ -556,58 +289,13 @@ public final class WriteRouter {
   }
 
   /** Routes a write again that was certainly not applied. */
-  private void sendAgain(WriteCall call) {
+  void sendAgain(WriteCall call) {
     if (!call.isDone()) {
-      forwarded.remove(call);
-      releaseAnswer(call);
+      release(call);
       call.becomesDropped();
       await(call);
       rerouteNow();
     }
-  }
-
-  /**
-   * Called when a snapshot has replaced the state up to this position. The sessions in the snapshot
-   * may contain the answer to a write; otherwise its fate is unknown (safety rule 3.1).
-   */
-  void onJump(LogPosition position) {
-    for (WriteCall call : marked.takeAll()) {
-      finish(call, call.unknown(Cause.SNAPSHOT));
-    }
-    for (WriteCall call : pending.takeThrough(position.index())) {
-      Bytes answer = ports.machine().answerTo(call.command());
-      if (answer == null || context.state.isFenced()) {
-        finish(call, call.unknown(Cause.SNAPSHOT));
-      } else {
-        finish(call, Outcome.of(new Written(position, answer, false)));
-      }
-    }
-  }
-
-  /**
-   * Detects that this node has lost the leadership in which it proposed the newest writes. Their
-   * entries are often committed soon after that, so they wait for two more election timeouts
-   * (safety rule 3.2).
-   */
-  void checkLeadership() {
-    boolean leads = context.raft.isLeader() && context.raft.term() == ledTerm;
-    if (ledTerm == 0 || leads) {
-      return;
-    }
-    ledTerm = 0;
-    proposedMarks.clear();
-    long patience = 2 * context.raft.longestTimeoutNanos();
-    context.deadlines.at(context.now() + patience, giveUpOn(pending.calls()));
-  }
-
-  private Runnable giveUpOn(List<WriteCall> orphans) {
-    return () -> {
-      for (WriteCall call : orphans) {
-        if (!findsItsFateHere(call)) {
-          finish(call, call.unknown(Cause.LEADERSHIP_LOST));
-        }
-      }
-    };
   }
 
   private void onDeadline(WriteCall call) {
@@ -632,53 +320,38 @@ public final class WriteRouter {
   }
 
   /**
-   * Called when this replica is fenced (safety rule 7.1), or when it is not known which replica is
-   * right.
+   * Ends, with an unknown outcome, the writes whose outcome this node can no longer learn.
+   *
+   * <pre>
+   *   cause      proposed here          forwarded, and marked without an id   other forwarded
+   *   SNAPSHOT   LeaderWrites.onJump    end                                   get the reply
+   *   FENCED     end                    end (safety rule 7.1)                 get the reply
+   *   REMOVED    end                    end, unless a reply to the only copy  get the reply
+   *                                     is due (safety rule 13.17)
+   *   STOPPING   end                    end                                   end
+   * </pre>
+   *
+   * <p>The remaining writes were certainly not applied. They are routed again, or refused at a
+   * stop.
    */
-  void onDiverged() {
-    for (WriteCall call : marked.takeAll()) {
-      finish(call, call.unknown(Cause.FENCED));
+  void endWrites(Cause cause) {
+    List<WriteCall> unknown = new ArrayList<>(forwarding.takeMarked());
+    if (cause == Cause.REMOVED) {
+      unknown.removeIf(call -> call.state() == State.FORWARDED && !call.isResent());
     }
-    for (WriteCall call : pending.calls()) {
-      finish(call, call.unknown(Cause.FENCED));
+    if (cause != Cause.SNAPSHOT) {
+      unknown.addAll(leading.takeProposed());
     }
-    routeWaiting();
-  }
-
-  /**
-   * Called when this node stops receiving the log (safety rule 13.17). A forwarded write still gets
-   * the leader's reply, unless that would say nothing about an earlier copy.
-   */
-  void onSuspended() {
-    for (WriteCall call : marked.takeAll()) {
-      if (call.state() != State.FORWARDED || call.isResent()) {
-        finish(call, call.unknown(Cause.REMOVED));
-      }
+    if (cause == Cause.STOPPING) {
+      unknown.addAll(forwarding.inFlight());
     }
-    for (WriteCall call : pending.takeThrough(Long.MAX_VALUE)) {
-      finish(call, call.unknown(Cause.REMOVED));
+    unknown.forEach(call -> finish(call, call.unknown(cause)));
+    if (cause == Cause.STOPPING) {
+      waiting.takeAll().forEach(call -> finish(call, STOPPING));
+      leading.heldCalls().forEach(call -> finish(call, STOPPING));
+    } else if (cause != Cause.SNAPSHOT) {
+      routeWaiting();
     }
-    routeWaiting();
-  }
-
-  /**
-   * Answers all writes. The fate of those that were proposed or forwarded is unknown; the others
-   * were certainly not applied.
-   */
-  void endAll(Cause cause, Refusal ofWaiting) {
-    for (WriteCall call : pending.takeThrough(Long.MAX_VALUE)) {
-      finish(call, call.unknown(cause));
-    }
-    for (WriteCall call : forwarded.calls()) {
-      finish(call, call.unknown(cause));
-    }
-    for (WriteCall call : marked.takeAll()) {
-      finish(call, call.unknown(cause));
-    }
-    for (WriteCall call : waiting.takeAll()) {
-      finish(call, ofWaiting);
-    }
-    held.calls().forEach(call -> finish(call, ofWaiting));
   }
 
   /** Whether this node has no open writes. */
@@ -686,30 +359,19 @@ public final class WriteRouter {
     return requests.isEmpty();
   }
 
-  private void finish(WriteCall call, Refusal refusal) {
+  void finish(WriteCall call, Refusal refusal) {
     finish(call, Outcome.refused(refusal));
   }
 
-  private void finish(WriteCall call, Outcome<Written> outcome) {
-    if (!requests.remove(call)) {
-      return;
+  void finish(WriteCall call, Outcome<Written> outcome) {
+    if (requests.remove(call)) {
+      release(call);
+      call.answer(outcome);
     }
-    if (call.state() == State.FORWARDED) {
-      forwarded.remove(call);
-    } else if (call.state() == State.HELD) {
-      held.remove(call);
-    }
-    if (!marked.isEmpty()) {
-      marked.forget(call);
-    }
-    releaseAnswer(call);
-    call.answer(outcome);
   }
 
-  private void releaseAnswer(WriteCall call) {
-    int reserved = call.takeAnswerBytes();
-    if (reserved > 0) {
-      answers.end(reserved);
-    }
+  private void release(WriteCall call) {
+    forwarding.release(call);
+    leading.release(call);
   }
 }
