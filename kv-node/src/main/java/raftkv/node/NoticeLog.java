@@ -18,6 +18,9 @@ final class NoticeLog {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long REPEAT_NANOS = 5_000_000_000L;
 
+  /** How often an unchanged warning is repeated. */
+  private static final long WARNING_NANOS = 60_000_000_000L;
+
   /** Longer than an election, and than the difference between the starts of a cluster's nodes. */
   private static final long OUTAGE_NANOS = 10_000_000_000L;
 
@@ -37,6 +40,8 @@ final class NoticeLog {
 
   private long replayedNanos = -1;
   private boolean ready;
+  private String lastWarning = "";
+  private long warnedNanos;
   private long quietUntilNanos = Long.MIN_VALUE;
 
   /**
@@ -88,7 +93,7 @@ final class NoticeLog {
   private boolean isRepetition(Notice notice) {
     if (notice instanceof Notice.MajorityLost) {
       boolean again = context.now() < hopelessUntilNanos;
-      hopelessUntilNanos = again ? hopelessUntilNanos : context.now() + REPEAT_NANOS;
+      hopelessUntilNanos = again ? hopelessUntilNanos : context.now() + WARNING_NANOS;
       return again;
     }
     boolean oneMore = notice instanceof Notice.ElectionTimeout timeout && timeout.leader() == null;
@@ -100,28 +105,29 @@ final class NoticeLog {
   }
 
   /** Logs when the node is ready. Called once a turn. */
-  void check() {
+  void check(boolean hasServed) {
     leaders.check();
     NodeId leader = context.raft.leader();
     if (leader != null) {
       lastLeader = leader;
       lastLedNanos = context.now();
+      hopelessUntilNanos = Long.MIN_VALUE;
       quietUntilNanos = Long.MIN_VALUE;
       context.setMissing(List.of());
     }
     if (replayedNanos < 0 && machine.appliedIndex() >= context.state.replayTarget()) {
       replayedNanos = context.now() - startedNanos;
     }
-    if (!ready && replayedNanos >= 0 && leader != null && context.state.refusal() == null) {
+    if (!ready
+        && hasServed
+        && replayedNanos >= 0
+        && leader != null
+        && context.state.refusal() == null) {
       sayReady(leader);
     }
   }
 
   private void sayReady(NodeId leader) {
-    boolean caughtUp = machine.appliedIndex() >= context.raft.commitIndex();
-    if (!caughtUp || context.raft.commitIndex() == 0) {
-      return;
-    }
     ready = true;
     LOG.info(
         "ready: leader {}, term {}, {}, replayed {} entries in {} node={}",
@@ -149,10 +155,17 @@ final class NoticeLog {
     boolean forms = !missing.isEmpty();
     List<NodeId> named = forms ? missing : context.members().otherVoters();
     boolean isOutage = context.clusterId() != null && context.now() - lastLedNanos >= OUTAGE_NANOS;
+    String text = NoticeText.waiting(named, transport::linkState, forms);
+    boolean warns = isOutage && !forms;
+    if (warns && text.equals(lastWarning) && context.now() - warnedNanos < WARNING_NANOS) {
+      return;
+    }
+    lastWarning = warns ? text : "";
+    warnedNanos = context.now();
     LOG.log(
-        isOutage && !forms ? Level.WARN : Level.INFO,
+        warns ? Level.WARN : Level.INFO,
         "{} node={} term={}",
-        NoticeText.waiting(named, transport::linkState, forms),
+        text,
         context.self(),
         context.raft.term());
   }

@@ -25,7 +25,7 @@ final class NoticeText {
       return linkLost(lost);
     } else if (notice instanceof Notice.BecameCandidate became) {
       return became.transfer()
-          ? leader(knownLeader) + " handed over leadership: became candidate"
+          ? leader(knownLeader) + " handed over leadership: became candidate in an election"
           : "became candidate";
     } else if (notice instanceof Notice.BecameLeader became) {
       return "elected leader for term "

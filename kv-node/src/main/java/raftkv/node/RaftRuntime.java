@@ -324,7 +324,7 @@ public final class RaftRuntime {
     limits.check();
     tokenKeys.check();
     tokenSharing.check();
-    notices.check();
+    notices.check(readiness.hasServed());
   }
 
   private void endRemainingRequests() {

@@ -41,7 +41,7 @@ class NoticeTextTest {
     assertThat(words(new Notice.ElectionTimeout(null, 212 * MILLI, 212 * MILLI)))
         .isEqualTo("election timeout: no leader for 212 ms, starting pre-vote");
     assertThat(words(new Notice.BecameCandidate(3, true)))
-        .isEqualTo("leader 1 handed over leadership: became candidate");
+        .isEqualTo("leader 1 handed over leadership: became candidate in an election");
     assertThat(words(new Notice.FollowsLeader(3, TWO))).isEqualTo("following leader 2 of term 3");
     assertThat(words(new Notice.QuorumLost(3, 300 * MILLI))).contains("no majority", "300 ms");
     assertThat(words(new Notice.VoteGranted(3, TWO))).isEqualTo("voted for 2 in term 3");

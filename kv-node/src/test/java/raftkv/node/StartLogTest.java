@@ -21,11 +21,15 @@ final class StartLogTest {
     assertThat(warningsOfATurn(0, 400)).isEmpty();
     assertThat(warningsOfATurn(50_000, 66)).isEmpty();
     assertThat(warningsOfATurn(52_000, 1_500)).hasSize(1);
-    assertThat(warningsOfATurn(61_000, 66))
+    assertThat(warningsOfATurn(61_000, 66)).isEmpty();
+    assertThat(warningsOfATurn(62_000, 55)).isEmpty();
+    assertThat(warningsOfATurn(114_000, 1))
+        .as("the longest turn since the last line, a minute later")
         .singleElement()
         .asString()
         .startsWith("the event loop was busy for 66 ms, which delays requests and heartbeats");
-    assertThat(clock.status().slowTurns()).isEqualTo(4);
+    assertThat(clock.status().slowTurns()).isEqualTo(5);
+    assertThat(warningsOfATurn(200_000, 1)).isEmpty();
   }
 
   private List<String> warningsOfATurn(long beginMillis, long millis) {
@@ -41,6 +45,19 @@ final class StartLogTest {
 
     assertThat(linesDuring(Level.INFO, () -> cluster.pass(6_000)))
         .anyMatch(line -> line.startsWith("waiting for member 3 (connection: refused): a new"));
+  }
+
+  @Test
+  void aLastingOutageIsAWarningOnceAMinute() {
+    FixedCluster cluster = new FixedCluster(3, 91);
+    cluster.startAll();
+    cluster.awaitLeader();
+    cluster.node(2).stop();
+    cluster.node(3).stop();
+
+    assertThat(warningsDuring(() -> cluster.pass(120_000)))
+        .filteredOn(line -> line.startsWith("waiting for"))
+        .hasSize(2);
   }
 
   @Test

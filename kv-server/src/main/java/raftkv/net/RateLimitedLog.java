@@ -7,26 +7,31 @@ import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs warnings about connections, each subject at most once every ten seconds: a peer that is
- * refused dials again and again, and must not fill the disk with log lines.
+ * Logs warnings about connections, each subject at most once every ten seconds, and the same words
+ * once a minute: a peer that is refused dials again and again, and must not fill the disk with log
+ * lines.
  */
 public final class RateLimitedLog {
   static final long INTERVAL_NANOS = 10_000_000_000L;
+
+  static final long REPEAT_NANOS = 60_000_000_000L;
 
   private static final Logger LOG = LogManager.getLogger(RateLimitedLog.class);
 
   private final LongSupplier nowNanos;
 
   /** Guarded by this: TrustMonitor logs on a worker. */
-  private final TreeMap<String, Long> lastNanos = new TreeMap<>();
+  private final TreeMap<String, Line> lastLines = new TreeMap<>();
+
+  private record Line(String sentence, long nanos) {}
 
   public RateLimitedLog(LongSupplier nowNanos) {
     this.nowNanos = nowNanos;
   }
 
-  /** Logs the warning, unless one about the same subject was logged in the last ten seconds. */
+  /** Logs the warning if it is due. */
   public void warn(String subject, String sentence) {
-    if (isDue(subject)) {
+    if (isDue(subject, sentence)) {
       LOG.warn("{}: {}", subject, sentence);
     }
   }
@@ -37,13 +42,14 @@ public final class RateLimitedLog {
     }
   }
 
-  public synchronized boolean isDue(String subject) {
+  synchronized boolean isDue(String subject, String sentence) {
     long now = nowNanos.getAsLong();
-    Long last = lastNanos.get(subject);
-    if (last != null && now - last < INTERVAL_NANOS) {
+    Line last = lastLines.get(subject);
+    if (last != null
+        && now - last.nanos < (last.sentence.equals(sentence) ? REPEAT_NANOS : INTERVAL_NANOS)) {
       return false;
     }
-    lastNanos.put(subject, now);
+    lastLines.put(subject, new Line(sentence, now));
     return true;
   }
 }

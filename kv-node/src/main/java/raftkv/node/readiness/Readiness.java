@@ -95,6 +95,11 @@ public final class Readiness {
     context.deadlines.at(context.now() + PROBE_NANOS, this::probe);
   }
 
+  /** Whether the state has been up to date at some time since the start. */
+  public boolean hasServed() {
+    return hasServed;
+  }
+
   /** A node that refuses all reads need not wait for the window to pass. */
   private boolean serves(long nowNanos) {
     return nowNanos < servesUntilNanos

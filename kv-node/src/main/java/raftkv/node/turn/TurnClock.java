@@ -8,7 +8,7 @@ import raftkv.node.contract.NodeStatus;
 public final class TurnClock {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long SLOW_NANOS = 50_000_000L;
-  private static final long QUIET_NANOS = 1_000_000_000L;
+  private static final long QUIET_NANOS = 60_000_000_000L;
 
   /** A new process loads and compiles its code, which makes many turns slow for about this long. */
   private static final long WARM_UP_NANOS = 60_000_000_000L;
@@ -23,6 +23,10 @@ public final class TurnClock {
   private long totalNanos;
   private long longestNanos;
   private long slowTurns;
+
+  /** The longest turn that is still to be logged; 0 if there is none. */
+  private long unloggedNanos;
+
   private long quietUntilNanos = Long.MIN_VALUE;
 
   public TurnClock(NodeContext context) {
@@ -43,22 +47,24 @@ public final class TurnClock {
     if (took > SLOW_NANOS) {
       slowTurns++;
       if (took > STALL_NANOS || begunNanos - firstTurnNanos >= WARM_UP_NANOS) {
-        warn(nowNanos, took);
+        unloggedNanos = Math.max(unloggedNanos, took);
       }
     }
+    warnIfDue(nowNanos);
   }
 
-  /** Logs at most one line a second. */
-  private void warn(long nowNanos, long took) {
-    if (nowNanos >= quietUntilNanos) {
+  /** Logs at most one line a minute, with the longest turn since the last line. */
+  private void warnIfDue(long nowNanos) {
+    if (unloggedNanos > 0 && nowNanos >= quietUntilNanos) {
       quietUntilNanos = nowNanos + QUIET_NANOS;
       LOG.warn(
           "the event loop was busy for {}, which delays requests and heartbeats"
               + " slow_turns={} node={} term={}",
-          TextFormat.millis(took),
+          TextFormat.millis(unloggedNanos),
           slowTurns,
           context.self(),
           context.raft.term());
+      unloggedNanos = 0;
     }
   }
 

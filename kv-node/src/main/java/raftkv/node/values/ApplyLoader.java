@@ -27,7 +27,7 @@ import raftkv.values.ValueUnavailable;
 public final class ApplyLoader {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long PREFETCH_BYTES = 4 << 20;
-  private static final long WARNING_NANOS = 10_000_000_000L;
+  private static final long WARNING_NANOS = 60_000_000_000L;
   private static final long RETRY_NANOS = 100_000_000L;
 
   /** A node that has waited this long for values gives up leadership, and avoids it. */
