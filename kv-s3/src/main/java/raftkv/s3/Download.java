@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.bucket.BucketUrl;
@@ -25,6 +26,9 @@ final class Download {
   private static final int RANGE_BYTES = 8 << 20;
 
   private static final int RANGE_NOT_SATISFIABLE = 416;
+
+  /** Forbidden or cold, missing, and empty. */
+  private static final Set<Integer> UNREADABLE = Set.of(403, 404, RANGE_NOT_SATISFIABLE);
 
   private Download() {}
 
@@ -66,7 +70,7 @@ final class Download {
       return s3.getObject(request.range("bytes=0-" + (length - 1)).build(), Download::read)
           .asByteArrayUnsafe();
     } catch (S3Exception refused) {
-      if (refused.statusCode() / 100 == 4) {
+      if (UNREADABLE.contains(refused.statusCode())) {
         return new byte[0];
       }
       throw refused;

@@ -27,6 +27,9 @@ import raftkv.archive.FileName;
  * <p>One thread lists, and any may record uploads and deletions.
  */
 public final class Contents {
+  /** Each costs a request. Without {@code --keep}, a bucket can have thousands of backups. */
+  private static final int MAX_HEADERS = 100;
+
   /** More than a segment has. */
   private static final long MAX_SEGMENT_ENTRIES = 1 << 26;
 
@@ -55,7 +58,7 @@ public final class Contents {
       long firstIndex)
       throws IOException {
     Lister lister = new Lister(store, directory, suspectNames);
-    backups = SingleBackup.list(store, directory, earlier.backups);
+    backups = SingleBackup.list(store, directory, MAX_HEADERS, earlier.backups);
     store.list(directory, "base-", "", lister);
     List<Long> bases =
         files().keySet().stream()
@@ -76,8 +79,7 @@ public final class Contents {
 
   /**
    * SeaweedFS silently ends a listing at a long run of delete markers, such as pruning leaves. So
-   * no response is trusted to be complete: the log is also sought after the last segment, and at
-   * each base that it has not reached.
+   * the log is also sought after the last segment, and at each base that it has not reached.
    */
   private final class Lister implements ObjectStore.Visitor {
     private final ObjectStore store;
@@ -204,11 +206,18 @@ public final class Contents {
     if (newest == null) {
       return null;
     }
-    long index = hasBase() ? archiveIndex() : newest.index();
-    Instant stored = hasBase() ? archived : newest.item().stored();
+    if (!hasBase()) {
+      Instant stored = newest.item().stored();
+      return backups.stream()
+          .filter(other -> other.index() < newest.index())
+          .filter(other -> other.beganAfter(stored) || other.isNamedAfter(newest))
+          .reduce((earlier, later) -> later)
+          .orElse(null);
+    }
+    long end = archiveIndex();
     SingleBackup last = backups.get(backups.size() - 1);
-    boolean isRolledBack = last.index() < index && last.beganAfter(stored);
-    return isRolledBack ? last : newest.index() > index ? newest : null;
+    boolean mayBeRolledBack = (last.index() < end || !last.isRead()) && last.beganAfter(archived);
+    return mayBeRolledBack ? last : newest.index() > end ? newest : null;
   }
 
   /** The index that a restore of the archive reaches; 0 if it would refuse. */

@@ -15,10 +15,7 @@ import raftkv.archive.FileName;
  *
  * @param index of the backup stored before it, if its own cannot be read
  */
-public record SingleBackup(ObjectStore.Item item, long index) {
-  /** Each costs a request. Without {@code --keep}, a bucket can have thousands. */
-  private static final int MAX_HEADERS = 100;
-
+public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
   /** The default timeout of a backup. */
   private static final Duration MAX_TRANSFER = Duration.ofHours(1);
 
@@ -30,10 +27,12 @@ public record SingleBackup(ObjectStore.Item item, long index) {
   /**
    * Returns the backups among these items, in the order in which they were stored.
    *
+   * @param maxHeaders how many of the last ones are read
    * @param known an earlier result, whose headers are not read again
    */
   public static List<SingleBackup> of(
-      List<ObjectStore.Item> items, Headers headers, List<SingleBackup> known) throws IOException {
+      List<ObjectStore.Item> items, Headers headers, int maxHeaders, List<SingleBackup> known)
+      throws IOException {
     List<ObjectStore.Item> stored =
         items.stream()
             .filter(item -> FileName.isDatedBackup(item.name()))
@@ -47,20 +46,22 @@ public record SingleBackup(ObjectStore.Item item, long index) {
     List<SingleBackup> backups = new ArrayList<>();
     long index = 0;
     for (ObjectStore.Item item : stored) {
-      boolean isRead = !item.isCold() && stored.size() - backups.size() <= MAX_HEADERS;
-      long own = isRead ? Base.indexIn(headers.read(item.name())) : 0;
+      boolean reads = !item.isCold() && stored.size() - backups.size() <= maxHeaders;
+      long own = reads ? Base.indexIn(headers.read(item.name())) : 0;
       index = own == 0 ? index : own;
-      backups.add(new SingleBackup(item, index));
+      backups.add(new SingleBackup(item, index, own != 0));
     }
     return List.copyOf(backups);
   }
 
   /** The same for a cluster's directory in a bucket. */
   public static List<SingleBackup> list(
-      ObjectStore store, BucketUrl directory, List<SingleBackup> known) throws IOException {
+      ObjectStore store, BucketUrl directory, int maxHeaders, List<SingleBackup> known)
+      throws IOException {
     List<ObjectStore.Item> items = new ArrayList<>();
     store.list(directory, "kv-backup-", "", items::add);
-    return of(items, name -> store.head(directory.child(name), Base.HEADER_BYTES), known);
+    return of(
+        items, name -> store.head(directory.child(name), Base.HEADER_BYTES), maxHeaders, known);
   }
 
   /** From the oldest data to the newest. */
@@ -77,5 +78,15 @@ public record SingleBackup(ObjectStore.Item item, long index) {
     return item.stored().isAfter(time)
         && (item.stored().minus(MAX_TRANSFER).isAfter(time)
             || name().compareTo(FileName.datedBackup(time)) > 0);
+  }
+
+  /**
+   * Whether only the names show that this one is later, as in a bucket that was copied. A name from
+   * the future shows nothing.
+   */
+  boolean isNamedAfter(SingleBackup other) {
+    return name().compareTo(other.name()) > 0
+        && name().compareTo(FileName.datedBackup(item.stored().plusSeconds(60))) < 0
+        && other.item.stored().isBefore(item.stored().plus(MAX_TRANSFER));
   }
 }

@@ -74,7 +74,8 @@ final class BucketIncidents {
       String name = FileName.datedBackup(Instant.ofEpochMilli(site.now + skew));
       names.add(name);
       site.bucket.put(cluster.child(name), site.cluster.backup());
-      List<SingleBackup> all = SingleBackup.list(site.bucket, cluster, List.of());
+      List<SingleBackup> all =
+          SingleBackup.list(site.bucket, cluster, Integer.MAX_VALUE, List.of());
       DatedBackups.expired(all, name, 2, note -> {})
           .forEach(old -> site.bucket.expire(cluster.child(old).key()));
     }
@@ -84,7 +85,12 @@ final class BucketIncidents {
     oracle.checkInvariant();
     if (!prefix.equals(site.bucket.url)) {
       long index = oracle.liveEndOf(cluster);
-      require(index == site.cluster.lastIndex(), "invariant: the last backup restores " + index);
+      // Seconds apart, a clock that went back cannot be told from a cluster that did.
+      boolean isRefused =
+          names.get(3).compareTo(names.get(2)) < 0 && oracle.lastOutput().contains("rollback");
+      require(
+          index == site.cluster.lastIndex() || isRefused,
+          "invariant: the last backup restores " + index);
       names.forEach(name -> site.bucket.expire(cluster.child(name).key()));
     }
   }

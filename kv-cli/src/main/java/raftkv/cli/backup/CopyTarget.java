@@ -46,13 +46,19 @@ public record CopyTarget(BucketUrl url, ObjectStore store) {
     if (keep == null) {
       return;
     }
+    boolean isListed = true;
     try {
-      List<SingleBackup> all = SingleBackup.list(store, directory, List.of());
+      List<SingleBackup> all = SingleBackup.list(store, directory, Integer.MAX_VALUE, List.of());
+      isListed = all.stream().anyMatch(backup -> backup.name().equals(name));
       for (String old : DatedBackups.expired(all, name, keep, root::note)) {
         store.delete(directory.child(old));
       }
     } catch (IOException refused) {
       root.note("warning: older backups stay in the bucket: " + refused.getMessage());
+    }
+    if (!isListed) {
+      throw new IOException(
+          "the bucket does not list it, so a restore would not find it: remove its delete markers");
     }
   }
 }

@@ -36,7 +36,7 @@ public record DatedBackups(Path directory) {
         items.add(new ObjectStore.Item(String.valueOf(file.getFileName()), 0, false, stored));
       }
     }
-    List<SingleBackup> all = SingleBackup.of(items, this::headerOf, List.of());
+    List<SingleBackup> all = SingleBackup.of(items, this::headerOf, items.size(), List.of());
     for (String old : expired(all, String.valueOf(taken.getFileName()), number, notes)) {
       Files.delete(directory.resolve(old));
     }

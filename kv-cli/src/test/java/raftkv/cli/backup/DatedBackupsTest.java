@@ -60,10 +60,10 @@ class DatedBackupsTest {
   }
 
   @Test
-  void theOldestGoesFirstAmongMoreBackupsThanHeadersAreRead() throws IOException {
+  void theIndexDecidesAlsoAmongHundredsOfBackups() throws IOException {
     List<Path> files = new ArrayList<>();
     for (int day = 1; day <= 110; day++) {
-      files.add(backUp(day, day, 105));
+      files.add(backUp(1_000 - day, day, 105));
     }
 
     assertKept(files.subList(5, 110).toArray(Path[]::new));

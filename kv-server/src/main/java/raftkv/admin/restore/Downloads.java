@@ -84,17 +84,17 @@ public final class Downloads implements AutoCloseable {
     if (needsOne
         || opened.named != null
         || options.cluster() != null
-        || opened.clusterIds.size() == 1) {
+        || opened.clusterIds().size() == 1) {
       return List.of(opened.input(opened.choose(options.cluster()), options, archiveOption));
     }
     List<String> ids = opened.byIndex();
     List<Input> inputs = new ArrayList<>();
     for (String id : ids) {
       Contents contents = opened.contentsOf(opened.root.child(id));
-      if (id.equals(ids.get(ids.size() - 1))
-          || contents.hasBase()
-          || contents.newestBackup() != null) {
+      if (id.equals(ids.get(ids.size() - 1))) {
         inputs.add(opened.input(id, options, null));
+      } else if (contents.hasBase() || contents.newestBackup() != null) {
+        inputs.add(opened.newestInput(id, options, null));
       } else {
         call.note("warning: skipping " + opened.root.child(id) + ", which has no base or backup");
       }
@@ -148,7 +148,7 @@ public final class Downloads implements AutoCloseable {
     final BucketUrl root;
     private final Progress progress;
     private final Path directory;
-    private final List<String> clusterIds;
+    private final List<String> directories;
 
     /** The first listing of each cluster's directory. */
     private final Map<BucketUrl, Contents> listings = new HashMap<>();
@@ -169,8 +169,8 @@ public final class Downloads implements AutoCloseable {
       List<String> children = clustersAt(folder);
       this.named = children.isEmpty() && FileName.isClusterId(folder.name()) ? folder.name() : null;
       this.root = named == null ? folder : folder.parent();
-      this.clusterIds = named == null ? children : clustersAt(root);
-      if (clusterIds.isEmpty()) {
+      this.directories = named == null ? children : clustersAt(root);
+      if (named == null ? clusterIds().isEmpty() : directories.isEmpty()) {
         throw new StorageFailure(
             ExitCode.UNAVAILABLE, url + " has no copy from 'kv-cli backup --copy-to'");
       }
@@ -185,10 +185,7 @@ public final class Downloads implements AutoCloseable {
       }
     }
 
-    /**
-     * Stops at the first segment, so that a cluster's own directory is not listed whole. With
-     * versioning, a deleted directory is still listed.
-     */
+    /** Stops at the first segment, so that a cluster's own directory is not listed whole. */
     private List<String> clustersAt(BucketUrl folder) {
       List<String> ids = new ArrayList<>();
       try {
@@ -200,8 +197,17 @@ public final class Downloads implements AutoCloseable {
       } catch (IOException failed) {
         throw unavailable(failed);
       }
-      ids.removeIf(id -> !FileName.isClusterId(id) || contentsOf(folder.child(id)).isEmpty());
+      ids.removeIf(id -> !FileName.isClusterId(id));
       return ids;
+    }
+
+    /** With versioning, a deleted directory is still listed. */
+    private boolean isCluster(String id) {
+      return directories.contains(id) && !contentsOf(root.child(id)).isEmpty();
+    }
+
+    private List<String> clusterIds() {
+      return directories.stream().filter(this::isCluster).toList();
     }
 
     private Contents contentsOf(BucketUrl cluster) {
@@ -220,8 +226,8 @@ public final class Downloads implements AutoCloseable {
 
     private String choose(@Nullable String option) {
       String id = option != null ? option : named;
-      if (id == null ? clusterIds.size() == 1 : clusterIds.contains(id)) {
-        return id == null ? clusterIds.get(0) : id;
+      if (id == null ? clusterIds().size() == 1 : isCluster(id)) {
+        return id == null ? clusterIds().get(0) : id;
       }
       StringBuilder text = new StringBuilder(root.toString());
       text.append(id == null ? " has the copies of several clusters" : " has no cluster " + id);
@@ -252,7 +258,7 @@ public final class Downloads implements AutoCloseable {
     }
 
     private List<String> byIndex() {
-      return clusterIds.stream().sorted(Comparator.comparingLong(this::highestIndex)).toList();
+      return clusterIds().stream().sorted(Comparator.comparingLong(this::highestIndex)).toList();
     }
 
     private long highestIndex(String id) {
@@ -263,12 +269,13 @@ public final class Downloads implements AutoCloseable {
 
     /** The highest index in the copies of the other clusters; 0 if there is none. */
     long highestIndexExcept(String clusterId) {
-      return clusterIds.stream()
+      return clusterIds().stream()
           .filter(id -> !id.equals(clusterId))
           .mapToLong(this::highestIndex)
           .reduce(0, Math::max);
     }
 
+    /** What a restore of this cluster reads. Throws if the operator has to choose. */
     private Input input(String id, ArchiveOptions options, @Nullable String archiveOption) {
       Cluster cluster = new Cluster(id);
       Contents contents = contentsOf(root.child(id));
@@ -283,6 +290,13 @@ public final class Downloads implements AutoCloseable {
                 : ("the last backup has a lower index than an earlier one, as after a rollback:")
                     + (" name " + cluster.url(rival.name()) + " or " + cluster.url(newest.name())));
       }
+      return newestInput(id, options, archiveOption);
+    }
+
+    private Input newestInput(String id, ArchiveOptions options, @Nullable String archiveOption) {
+      Cluster cluster = new Cluster(id);
+      Contents contents = contentsOf(root.child(id));
+      SingleBackup newest = contents.newestBackup();
       if (backup == null && contents.hasBase()) {
         return new Input(cluster.path(), options.from(cluster));
       }

@@ -233,6 +233,37 @@ final class BucketRestoreTest extends ArchiveFixture {
   }
 
   @Test
+  void aRollbackIsStillSeenAfterTheBucketWasCopied() throws IOException {
+    bucket.objects.clear();
+    Instant copied = old.now.plus(Duration.ofDays(3));
+    BucketUrl live = putBackup(1, old.now.plus(Duration.ofDays(1)), copied);
+    putBackup(3, old.now, copied.plusSeconds(1));
+
+    assertThat(restoreInto(directory).expect(USAGE).err()).contains("rollback: name " + live);
+  }
+
+  @Test
+  void anUnreadableBackupAfterTheArchivesEndIsNotPassedOver() throws IOException {
+    BucketUrl cluster = URL.child(old.machine.clusterId());
+    bucket.put(cluster.child(FileName.datedBackup(old.now)), old.backUpTo(temporary.resolve("b")));
+    Instant later = old.now.plus(Duration.ofDays(1));
+    bucket.isCold = putBackup(1, later, later).name()::equals;
+
+    assertThat(restoreInto(directory).expect(USAGE).err()).contains("a single backup is newer");
+  }
+
+  @Test
+  void theDrillGoesOnPastAnEarlierClusterWhoseRestoreNeededAChoice() throws IOException {
+    putBackup(1, old.now.plusSeconds(60), old.now.plusSeconds(61));
+    old.continueAsRestored(new ClusterId(1, 1), GAP);
+    archive = temporary.resolve("restored");
+    old.archiveBase(archive);
+    upload();
+
+    assertThat(verify("--replay").expect(CLEAN).out()).contains("lastIndex=" + old.index());
+  }
+
+  @Test
   void aLastBackupThatCannotBeReadIsNotPassedOver() throws IOException {
     bucket.objects.clear();
     putBackup(1, old.now, old.now);
