@@ -109,8 +109,10 @@ class ReadmeCallsTest {
   private static void checkReadme(KvCluster cluster) throws Exception {
     Map<String, List<String>> answers = answersTo(Path.of("..", "README.md"), cluster);
 
-    assertThat(answers).containsOnlyKeys("Put", "Get");
-    assertThat(answers.get("Get").get(0)).contains("\"found\":true", "\"value\":\"value1\"");
+    assertThat(answers).containsOnlyKeys("Put");
+    assertThat(answers.get("Put")).hasSize(2).allMatch(put -> put.contains("\"version\":\"1\""));
+    assertThat(answers.get("Put").get(0)).doesNotContain("\"deduplicated\":true");
+    assertThat(answers.get("Put").get(1)).contains("\"deduplicated\":true");
   }
 
   private static void checkApiPage(KvCluster cluster) throws Exception {

@@ -46,7 +46,7 @@ final class ExamplesIT extends ExamplesFixture {
     List<Job> nodes = startThree(startCommand(ONE_MACHINE));
     awaitNewestLevel();
 
-    shell.replay(block("README#raft-kv/2"));
+    shell.replay(block("README#raft-kv/3"));
     commandLine();
     javaBasics();
     javaLock();

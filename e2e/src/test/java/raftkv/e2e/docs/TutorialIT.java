@@ -53,7 +53,7 @@ final class TutorialIT extends ExamplesFixture {
     shell.replay(step("use-etcdctl-and-curl"));
     shell.replay(step("use-etcdctl-and-curl/2"));
     if (past != Past.NONE) {
-      shell.replay(again("README#raft-kv/2"));
+      shell.replay(again("README#raft-kv/3"));
       java(again("README#from-java")).run();
       expectEventWithCurl(again("api#watches"));
     }
