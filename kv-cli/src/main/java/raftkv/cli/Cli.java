@@ -18,6 +18,7 @@ import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Terminal;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.Version;
 import raftkv.cli.load.ExportCommand;
 import raftkv.client.KvException;
 import raftkv.os.LineFeeds;
@@ -45,6 +46,11 @@ public final class Cli {
    * exception.
    */
   public int run(String... args) {
+    if (args.length == 1 && args[0].equals("--version")) {
+      // Starting picocli would take longer than all the rest.
+      terminal.out().print(Version.text() + "\n");
+      return terminal.out().checkError() ? withoutOutput(ExitCode.DONE, null) : ExitCode.DONE;
+    }
     try (Clients clients = new Clients()) {
       return run(clients, args);
     }

@@ -4,18 +4,20 @@ import picocli.CommandLine;
 import raftkv.os.BuildCommit;
 
 /** The output of --version. */
-final class Version implements CommandLine.IVersionProvider {
+public final class Version implements CommandLine.IVersionProvider {
   @Override
   public String[] getVersion() {
+    return new String[] {text()};
+  }
+
+  public static String text() {
     String version = Version.class.getPackage().getImplementationVersion();
-    return new String[] {
-      "kv-cli "
-          + (version == null ? "unpackaged" : version)
-          + " ("
-          + BuildCommit.of(Version.class).map(commit -> "commit " + commit + ", ").orElse("")
-          + "Java "
-          + System.getProperty("java.runtime.version")
-          + ")"
-    };
+    return "kv-cli "
+        + (version == null ? "unpackaged" : version)
+        + " ("
+        + BuildCommit.of(Version.class).map(commit -> "commit " + commit + ", ").orElse("")
+        + "Java "
+        + System.getProperty("java.runtime.version")
+        + ")";
   }
 }
