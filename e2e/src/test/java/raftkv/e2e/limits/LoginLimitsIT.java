@@ -46,7 +46,10 @@ class LoginLimitsIT {
     assertThat(grants).map(Response::status).containsOnly(200);
   }
 
-  /** Unknown names defeat the cache and the delay after failures, so every one needs a hash. */
+  /**
+   * Unknown names defeat the cache and the delay after failures, so every one needs a hash. How
+   * many fit into ten seconds depends on the machine, so 17 of them wait for a minute.
+   */
   @Test
   void simultaneousWrongLoginsAreRejectedOrTurnedAway() {
     for (int wave = 1; wave <= 2; wave++) {
@@ -55,7 +58,12 @@ class LoginLimitsIT {
       List<Response> responses =
           Simultaneously.call(
               CLIENTS,
-              client -> leader().post("/v3/auth/authenticate", login(first + client, "wrong")));
+              client ->
+                  leader()
+                      .post(
+                          "/v3/auth/authenticate",
+                          login(first + client, "wrong"),
+                          "Grpc-Timeout: " + (client <= 16 ? "60S" : "10S")));
 
       assertThat(responses).map(Response::status).containsOnly(400, TOO_MANY_REQUESTS);
       assertThat(responses)
