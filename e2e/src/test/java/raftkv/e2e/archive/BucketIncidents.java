@@ -70,7 +70,7 @@ final class BucketIncidents {
     List<String> names = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       site.run(2 * SECOND, 1);
-      long skew = List.of(0, 0, 1, -1).get(random.nextInt(4)) * 40 * 365 * DAY;
+      long skew = List.of(0, 0, 1, -1).get(random.nextInt(4)) * DAY * 365 * 40;
       String name = FileName.datedBackup(Instant.ofEpochMilli(site.now + skew));
       names.add(name);
       site.bucket.put(cluster.child(name), site.cluster.backup());

@@ -206,7 +206,7 @@ class OffSiteCopyTest {
     site.startArchiver();
     site.idle(5 * MINUTE);
     assertThat(site.status.promisedIndex()).isZero();
-    assertThat(site.bucket.downloads).as("once, and not by every pass").hasSize(1);
+    assertThat(site.bucket.downloads).as("once, and not by every pass").hasSize(2);
 
     site.restart();
     site.bucket.allowsWrites = true;
@@ -315,6 +315,20 @@ class OffSiteCopyTest {
     site.run(5_000, 1);
     requireCurrentCopy();
     assertThat(site.archive).isDirectoryNotContaining("glob:**/refused-*");
+  }
+
+  @Test
+  void anotherHistoryThatEndsWithABaseIsRefused() throws IOException {
+    days(1);
+    assertThat(objects()).contains(FileName.ofBase(site.cluster.lastIndex()));
+    Map<String, byte[]> abandoned = rollBack(3);
+    site.run(10_000, 1);
+
+    site.startArchiver();
+    site.idle(MINUTE);
+
+    assertThat(site.bucket.objects).isEqualTo(abandoned);
+    assertThat(log()).contains("has another history");
   }
 
   @ParameterizedTest

@@ -148,12 +148,7 @@ public final class Weeks {
     switch (incident) {
       case WRITES -> site.run(seconds(12), 1 + random.nextInt(4));
       case FLOOD -> flood();
-      case ARCHIVER_DOWN -> {
-        site.close();
-        site.run(seconds(20), random.nextInt(5));
-        site.run(random.nextBoolean() ? 0 : random.nextLong(DAY), 0);
-        site.startArchiver();
-      }
+      case ARCHIVER_DOWN -> archiverDown();
       case MEMBER_DOWN -> {
         site.members.down = site.members.followed;
         site.run(seconds(8), 2);
@@ -184,6 +179,13 @@ public final class Weeks {
         copier.copy();
       }
     }
+  }
+
+  private void archiverDown() throws IOException {
+    site.close();
+    site.run(seconds(20), random.nextInt(5));
+    site.run(random.nextBoolean() ? 0 : random.nextLong(DAY), 0);
+    site.startArchiver();
   }
 
   private long seconds(int max) {

@@ -151,6 +151,15 @@ final class BucketHistory {
       Block onlyIndex = new Block(ByteString.EMPTY, new Mark(object.lastIndex(), "", 0));
       verdict = withMember(member, directory, isCold ? onlyIndex : endOf(directory, object));
     }
+    if (verdict == Verdict.UNKNOWN && object.isBase()) {
+      // A member has few hashes, but it can compare the entries of the segment that ends here.
+      for (FileName segment : listed.readable) {
+        boolean endsHere = !segment.isBase() && segment.lastIndex() == object.lastIndex();
+        if (endsHere && compare(directory, segment, listed, archive) == Verdict.DIFFERENT) {
+          return Verdict.DIFFERENT;
+        }
+      }
+    }
     FileName earlier = verdict == Verdict.UNKNOWN ? lastOverlap(listed.readable, archive) : null;
     if (earlier != null && withArchive(directory, earlier, archive) == Verdict.DIFFERENT) {
       return refuse(directory, earlier);

@@ -287,8 +287,9 @@ public final class Downloads implements AutoCloseable {
             contents.hasBase()
                 ? ("a single backup is newer than the archive: name " + cluster.url(rival.name()))
                     + (", or choose the archive with --until " + contents.archiveIndex())
-                : ("the last backup has a lower index than an earlier one, as after a rollback:")
-                    + (" name " + cluster.url(rival.name()) + " or " + cluster.url(newest.name())));
+                : "the last backup has a lower index than an earlier one, as after a rollback:"
+                    + (" name " + cluster.url(rival.name()) + " (index " + rival.index() + ") or ")
+                    + (cluster.url(newest.name()) + " (index " + newest.index() + ")"));
       }
       return newestInput(id, options, archiveOption);
     }

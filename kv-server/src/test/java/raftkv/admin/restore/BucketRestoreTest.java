@@ -227,7 +227,8 @@ final class BucketRestoreTest extends ArchiveFixture {
     BucketUrl lower = putBackup(1, old.now.minusSeconds(1), old.now.plus(Duration.ofDays(1)));
 
     Path node = temporary.resolve("second");
-    assertThat(restoreInto(node).expect(USAGE).err()).contains(lower + " or " + higher);
+    assertThat(restoreInto(node).expect(USAGE).err())
+        .contains(lower + " (index " + bases.get(1) + ") or " + higher);
     assertThat(run("restore", lower, "--id=1", "--data-dir", node).expect(CLEAN).out())
         .contains("at index " + bases.get(1));
   }
