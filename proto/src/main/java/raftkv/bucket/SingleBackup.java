@@ -73,7 +73,7 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
     return item.name();
   }
 
-  /** By the server's clock. The client's can only show that the transfer was already under way. */
+  /** Uses the upload time. An earlier time in the name counts for up to one hour. */
   boolean beganAfter(Instant time) {
     return item.stored().isAfter(time)
         && (item.stored().minus(MAX_TRANSFER).isAfter(time)

@@ -95,7 +95,7 @@ public final class Readiness {
     context.deadlines.at(context.now() + PROBE_NANOS, this::probe);
   }
 
-  /** Whether the state has been up to date at some time since the start. */
+  /** Whether a linearizable read has completed since this node started. */
   public boolean hasServed() {
     return hasServed;
   }

@@ -73,7 +73,7 @@ final class Forwarding {
   private void onForwardReply(WriteCall call, int copy, long term, Outcome<Written> reply) {
     context.wake();
     if (copy != call.copy()) {
-      return; // That copy was certainly not applied, and another one is under way.
+      return; // That copy was certainly not applied, and another one is in flight.
     }
     forwarded.remove(call);
     if (call.isDone()) {

@@ -36,7 +36,7 @@ final class MemoryBucket implements ObjectStore {
   /** The server's clock. */
   Instant uploadTime = Instant.EPOCH;
 
-  /** A listing of the log silently ends if it starts before this name, or has so many objects. */
+  /** A listing of the log that starts before this name is empty, as on SeaweedFS. */
   String endOfMarkers = "";
 
   int maxSegments = Integer.MAX_VALUE;
