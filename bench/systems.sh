@@ -60,23 +60,6 @@ system_prepare() (
   joined , "${addresses[@]}" >"$work/endpoints"
 )
 
-# system_prepare_joiner NAME ID MEMBERS: the same for a node that joins a running cluster. MEMBERS is the value
-# of our --join, or of etcd's --initial-cluster without the new node. Writes its addresses for clients and for
-# peers to $work/joiner.
-system_prepare_joiner() (
-  free_ports "$1" 2
-  local client=127.0.0.1:${ports[1]} peer=127.0.0.1:${ports[2]}
-  if [ "$1" = etcd ]; then
-    etcd_node "$2" "http://$client" "http://$peer" "$3,node$2=http://$peer" existing
-  else
-    peer=$client
-    ports[$2]=${ports[1]}
-    node_command "$2" --join "$3"
-    write_script "$2"
-  fi
-  echo "$client,$peer" >"$work/joiner"
-)
-
 raftkv_founders() {
   local id
   free_ports raftkv "$nodes"
@@ -92,15 +75,10 @@ etcd_founders() {
   free_ports etcd $((2 * nodes))
   for ((id = 1; id <= nodes; id++)); do cluster+=("node$id=http://127.0.0.1:${ports[nodes + id]}"); done
   for ((id = 1; id <= nodes; id++)); do
-    etcd_node "$id" "http://127.0.0.1:${ports[id]}" "http://127.0.0.1:${ports[nodes + id]}" \
-      "$(joined , "${cluster[@]}")" new
+    # shellcheck disable=SC2086 # several options in one variable
+    etcd_command "$(etcd_binary)" "node$id" "$work/node$id" "http://127.0.0.1:${ports[id]}" \
+      "http://127.0.0.1:${ports[nodes + id]}" "$(joined , "${cluster[@]}")" \
+      --snapshot-count "$etcd_snapshot_count" ${ETCD_OPTS:-}
+    write_script "$id"
   done
-}
-
-# etcd_node ID CLIENT_URL PEER_URL CLUSTER STATE
-etcd_node() {
-  # shellcheck disable=SC2086 # several options in one variable
-  etcd_command "$(etcd_binary)" "node$1" "$work/node$1" "$2" "$3" "$4" --initial-cluster-state "$5" \
-    --snapshot-count "$etcd_snapshot_count" ${ETCD_OPTS:-}
-  write_script "$1"
 }

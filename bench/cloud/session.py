@@ -64,15 +64,16 @@ class Session:
                 self.misses.append(f"{name}: {format_number(value)}, but at most {at_most} is allowed")
 
     def table(self) -> str:
-        """Each system's median and range, and the median of this tree's ratios to each other system."""
+        """Each system's median and range, and the quotient of this tree's median and each other's."""
         others = [system.label for system in self.systems if system.label != THIS_TREE]
         rows = [["", THIS_TREE, *(title for other in others for title in (other, "ratio"))]]
         for name, values in self._figures.items():
             ours = values[THIS_TREE]
             rows.append([name, summary(ours)])
             for other in others:
-                ratios = [one / its for one, its in zip(ours, values[other], strict=False) if its]
-                rows[-1] += [summary(values[other]), f"{statistics.median(ratios):.2f}" if ratios else ""]
+                theirs = statistics.median(values[other] or [0])
+                ratio = f"{statistics.median(ours) / theirs:.2f}" if ours and theirs else ""
+                rows[-1] += [summary(values[other]), ratio]
         return markdown(*rows)
 
 

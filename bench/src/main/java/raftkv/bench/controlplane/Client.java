@@ -20,7 +20,7 @@ import raftkv.proto.etcd.StatusResponse;
 final class Client implements AutoCloseable {
   private static final int TIMEOUT_SECONDS = 30;
 
-  /** Holds a page of a list, so that flow control does not limit either system. */
+  /** Holds a large batch of events, so that flow control does not limit either system. */
   private static final int WINDOW_BYTES = 4 << 20;
 
   private final Channels channels = new Channels();
@@ -63,7 +63,7 @@ final class Client implements AutoCloseable {
   }
 
   /** Calls a node that may still be starting. Empty unless the call succeeds within a second. */
-  <Q, R> Optional<R> probe(int id, MethodDescriptor<Q, R> method, Q request) {
+  private <Q, R> Optional<R> probe(int id, MethodDescriptor<Q, R> method, Q request) {
     channel(id).resetConnectBackoff();
     return Unary.send(channel(id), method, request, 1)
         .handle((response, failure) -> Optional.ofNullable(response))
@@ -73,14 +73,6 @@ final class Client implements AutoCloseable {
   /** Whether the node serves a linearizable read. */
   boolean serves(int id) {
     return probe(id, KVGrpc.getRangeMethod(), Pods.range(0, 1).build()).isPresent();
-  }
-
-  /** The current revision, by a linearizable read. */
-  long revision(int id) {
-    return send(id, KVGrpc.getRangeMethod(), Pods.range(0, 1).build())
-        .join()
-        .getHeader()
-        .getRevision();
   }
 
   StatusResponse status(int id) {

@@ -22,7 +22,6 @@ import raftkv.proto.etcd.StatusResponse;
  */
 final class Cluster implements AutoCloseable {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-  private static final int WRITES_TIMEOUT_SECONDS = 30;
   private static final long MIN_FREE_BYTES = 2_000_000_000L;
 
   final Settings settings;
@@ -36,7 +35,7 @@ final class Cluster implements AutoCloseable {
   private long peakDiskBytes;
   private long peakAnonymousMib;
 
-  Cluster(Settings settings, Nodes nodes, Pods pods) {
+  private Cluster(Settings settings, Nodes nodes, Pods pods) {
     this.settings = settings;
     this.nodes = nodes;
     this.pods = pods;
@@ -53,7 +52,7 @@ final class Cluster implements AutoCloseable {
     if (pods.valueBytes != settings.valueBytes) {
       throw new IOException("the kept cluster needs --value-bytes " + pods.valueBytes);
     }
-    return new Cluster(settings, new Nodes(settings, system, 3, directory), pods);
+    return new Cluster(settings, new Nodes(settings, system, directory), pods);
   }
 
   /** Starts the nodes that are down, and waits until all serve reads. */
@@ -77,10 +76,6 @@ final class Cluster implements AutoCloseable {
     return candidate.get();
   }
 
-  int follower() {
-    return leader() % nodes.ids().size() + 1;
-  }
-
   long term() {
     return nodes.ids().stream()
         .mapToLong(id -> client.status(id).getRaftTerm())
@@ -96,15 +91,6 @@ final class Cluster implements AutoCloseable {
     if (!runUntil(seconds, condition)) {
       throw new IllegalStateException("timed out after " + seconds + " s waiting for " + what);
     }
-  }
-
-  /** Waits until that many more writes are acknowledged. */
-  void awaitWrites(Writers writers, int count) {
-    long goal = writers.totals().written() + count;
-    await(
-        count + " writes",
-        WRITES_TIMEOUT_SECONDS,
-        () -> writers.totals().written() >= goal || writers.done.isDone());
   }
 
   /** Returns true once the condition holds, or false when the time is up. */
@@ -125,7 +111,7 @@ final class Cluster implements AutoCloseable {
   }
 
   /** Samples and checks the nodes, at most once a second. */
-  void monitor() {
+  private void monitor() {
     if (Figures.secondsSince(sampledNanos) < 1) {
       return;
     }
@@ -167,20 +153,17 @@ final class Cluster implements AutoCloseable {
   /** Runs {@code kv-cli} on this cluster. */
   void cli(String... arguments) throws IOException {
     Stream<String> endpoints = Stream.of("--endpoints", String.join(",", nodes.endpoints));
-    runTool("kv-cli", Stream.concat(endpoints, Stream.of(arguments)).toArray(String[]::new));
-  }
-
-  void runTool(String program, String... arguments) throws IOException {
-    Path output = nodes.directory.resolve(program + ".out");
-    Process tool = nodes.startTool(output, program, arguments);
+    Path output = nodes.directory.resolve("kv-cli.out");
+    Process tool =
+        nodes.startCli(
+            output, Stream.concat(endpoints, Stream.of(arguments)).toArray(String[]::new));
     try {
-      await(program, () -> !tool.isAlive());
+      await("kv-cli", () -> !tool.isAlive());
     } finally {
       tool.destroyForcibly();
     }
     if (tool.exitValue() != 0) {
-      throw new IOException(
-          program + " exited with code " + tool.exitValue() + ": " + tail(output));
+      throw new IOException("kv-cli exited with code " + tool.exitValue() + ": " + tail(output));
     }
   }
 

@@ -10,17 +10,7 @@ import java.util.function.Consumer;
 /** Runs the phases on one cluster. After a failed phase, it restarts what is down and continues. */
 record ClusterRun(Settings settings, String system, Size size, Results results) {
   /** The phases that fail on a rejected write or an election. The others only report them. */
-  private static final Set<Phase> STEADY =
-      Set.of(
-          Phase.COLD,
-          Phase.WARM_UP,
-          Phase.UPDATES,
-          Phase.WATCHERS,
-          Phase.LIST,
-          Phase.UNPAGED,
-          Phase.HISTORY,
-          Phase.REST,
-          Phase.JOIN);
+  private static final Set<Phase> STEADY = Set.of(Phase.COLD, Phase.UPDATES, Phase.REST);
 
   private static final Set<Phase> NEED_NO_KEYS = Set.of(Phase.COLD, Phase.IDLE, Phase.LOAD);
 
@@ -64,8 +54,7 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
   private void checkFreeDisk(Path parent) throws IOException {
     double dataGb = Math.min(settings.diskCapGb, size.keys() / 1e9 * settings.valueBytes);
     double nodeGb = Math.min(settings.diskCapGb, 2 * dataGb + OVERHEAD_GB);
-    int copies = settings.has(Phase.BACKUP) || settings.has(Phase.JOIN) ? 4 : 3;
-    long neededGb = Math.round(nodeGb * copies);
+    long neededGb = Math.round(nodeGb * Nodes.COUNT);
     long freeGb = parent.toFile().getUsableSpace() / 1_000_000_000;
     if (freeGb < neededGb) {
       throw new IOException(
@@ -75,7 +64,7 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
 
   private void runPhases(Cluster cluster) throws IOException {
     if (settings.has(Phase.COLD)) {
-      cluster.nodes.kill(cluster.nodes.ids());
+      cluster.nodes.kill();
     }
     if (!cluster.nodes.isEtcd() && settings.historySize != null) {
       cluster.startAll();
@@ -86,31 +75,22 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
 
   private void run(Cluster cluster, List<Phase.Step> steps) throws IOException {
     for (Phase.Step step : steps) {
-      if (!cluster.nodes.isEtcd() || !step.phase().isRecovery()) {
-        results.add(system, size.name(), step.phase().label(), measure(cluster, step));
-      }
+      results.add(system, size.name(), step.phase().label(), measure(cluster, step));
     }
   }
 
   private Figures measure(Cluster cluster, Phase.Step step) throws IOException {
     Figures figures = new Figures();
     long start = System.nanoTime();
-    boolean usesNodes = step.phase() != Phase.RESTORE;
     try {
-      if (usesNodes) {
-        cluster.startAll();
-        long term = cluster.term();
-        run(cluster, step, figures);
-        figures.put(Figures.ELECTIONS, (double) (cluster.term() - term));
-      } else {
-        run(cluster, step, figures);
-      }
+      cluster.startAll();
+      long term = cluster.term();
+      run(cluster, step, figures);
+      figures.put(Figures.ELECTIONS, (double) (cluster.term() - term));
     } catch (IOException | RuntimeException failure) {
       figures.fail(describe(failure));
     }
-    if (usesNodes) {
-      cluster.report(figures);
-    }
+    cluster.report(figures);
     if (STEADY.contains(step.phase())) {
       figures.failUnlessZero(Figures.REJECTED);
       figures.failUnlessZero(Figures.ELECTIONS);
@@ -124,30 +104,11 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
       throw new IllegalStateException("there are no keys: run the phase load first");
     }
     WritePhases writes = new WritePhases(cluster, figures);
-    ReadPhases reads = new ReadPhases(cluster, figures);
-    RestartPhases restarts = new RestartPhases(cluster, figures);
-    RecoveryPhases recovery = new RecoveryPhases(cluster, figures);
     switch (step.phase()) {
       case COLD -> writes.cold();
       case IDLE, REST -> writes.none(step.seconds());
       case LOAD -> writes.load(size);
-      case WARM_UP -> writes.updates(step.seconds());
       case UPDATES -> writes.updatesWithAllocation(step.seconds());
-      case WATCHERS -> writes.watchers(step.seconds());
-      case LIST -> reads.list(step.seconds());
-      case UNPAGED -> reads.unpaged(step.seconds());
-      case HISTORY -> reads.history(step.seconds());
-      case VERIFY -> reads.verifyAll();
-      case SIGTERM -> restarts.sigterm();
-      case RESTART -> restarts.restartFollower();
-      case RESTART_ALL -> restarts.restartAll();
-      case JOIN -> new JoinPhase(cluster, figures).run();
-      case CRASH -> recovery.crash();
-      case LAG -> recovery.lag(step.seconds());
-      case LAG_SNAPSHOT -> recovery.lagBeyondLog();
-      case WIPE -> recovery.wipe();
-      case BACKUP -> recovery.backup();
-      case RESTORE -> recovery.restore();
     }
   }
 

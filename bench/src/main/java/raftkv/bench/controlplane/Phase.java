@@ -7,40 +7,19 @@ enum Phase {
   COLD,
   IDLE,
   LOAD,
-  WARM_UP,
   UPDATES,
-  WATCHERS,
-  LIST,
-  UNPAGED,
-  HISTORY,
-  REST,
-  SIGTERM,
-  RESTART,
-  RESTART_ALL,
-  VERIFY,
-  JOIN,
-  CRASH,
-  LAG,
-  LAG_SNAPSHOT,
-  WIPE,
-  BACKUP,
-  RESTORE;
+  REST;
 
   /** A phase and its duration, which phases with a fixed amount of work ignore. */
   record Step(Phase phase, int seconds) {}
 
-  private static final int HISTORY_SECONDS = 600;
   private static final int REST_SECONDS = 180;
 
   /** Parses {@code NAME} or {@code NAME:SECONDS}. */
   static Step parse(String text, int defaultSeconds) {
     for (Phase phase : values()) {
       if (text.equals(phase.label())) {
-        return switch (phase) {
-          case HISTORY -> new Step(phase, HISTORY_SECONDS);
-          case REST -> new Step(phase, REST_SECONDS);
-          default -> new Step(phase, defaultSeconds);
-        };
+        return new Step(phase, phase == REST ? REST_SECONDS : defaultSeconds);
       }
       if (text.matches(phase.label() + ":[1-9]\\d{0,5}")) {
         return new Step(phase, Integer.parseInt(text.substring(text.indexOf(':') + 1)));
@@ -50,10 +29,6 @@ enum Phase {
   }
 
   String label() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
-  }
-
-  boolean isRecovery() {
-    return compareTo(CRASH) >= 0;
+    return name().toLowerCase(Locale.ROOT);
   }
 }

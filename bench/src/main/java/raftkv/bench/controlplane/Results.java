@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.DoubleStream;
-import java.util.stream.IntStream;
 import raftkv.bench.report.Markdown;
 import raftkv.bench.report.Spread;
 
@@ -77,10 +76,10 @@ final class Results {
     for (String other : others) {
       List<Double> theirs = samplesOf(row, other);
       cells.add(cell(spread(theirs)));
-      cells.add(cell(ratios(ours, theirs)));
+      cells.add(cell(ratio(ours, theirs)));
     }
     Row base = new Row(firstSize, row.phase(), row.figure());
-    cells.add(cell(ratios(ours, row.equals(base) ? List.of() : samplesOf(base, Settings.RAFTKV))));
+    cells.add(cell(ratio(ours, row.equals(base) ? List.of() : samplesOf(base, Settings.RAFTKV))));
     return cells;
   }
 
@@ -91,12 +90,8 @@ final class Results {
         : found;
   }
 
-  /** One ratio for each round. If a round is missing, only that of the medians. */
-  private static Spread ratios(List<Double> ours, List<Double> theirs) {
-    if (ours.size() == theirs.size()) {
-      return Spread.of(
-          IntStream.range(0, ours.size()).mapToDouble(i -> ours.get(i) / theirs.get(i)));
-    }
+  /** The quotient of the medians, so that it follows from the row. */
+  private static Spread ratio(List<Double> ours, List<Double> theirs) {
     return Spread.of(
         ours.isEmpty() || theirs.isEmpty()
             ? DoubleStream.empty()

@@ -29,27 +29,9 @@ import picocli.CommandLine.Option;
       "  cold          create keys one by one on nodes that have just started",
       "  idle          send nothing; the nodes' CPU time, and their memory at the end",
       "  load          create keys in batches up to the size; 'full' stops at NOSPACE and deletes 1%%",
-      "  warm-up       like updates, but reported separately",
       "  updates       update while three watchers with prev_kv must receive every event. CPU time and",
       "                allocated bytes are those of all nodes together",
-      "  watchers      update as fast as 100 such watchers receive the events",
-      "  list          list all keys in pages of 500 at one revision, repeatedly",
-      "  unpaged       list all keys in one response, repeatedly",
-      "  history       1,000 updates/s without compaction (600 s), then read the first revision",
       "  rest          like idle (180 s), but reported separately: for the time after a load",
-      "  sigterm       SIGTERM the leader at 1,000 updates/s; the longest gap between responses",
-      "  restart       SIGTERM a follower; from its start to a linearizable read through it",
-      "  restart-all   SIGKILL all nodes; from their start to a linearizable read",
-      "  verify        check every key and value on every node",
-      "  join          a fourth node joins at 1,000 updates/s (etcd: a learner, promoted as soon as possible);",
-      "                until it votes and serves a linearizable read. Then it is checked and removed",
-      "Recovery under load, skipped for etcd. State hashes and a sample of the values are checked.",
-      "  crash         SIGKILL a follower and start it again",
-      "  lag           the same, but it stays down for --seconds",
-      "  lag-snapshot  it stays down until the leader has dropped the log that it needs",
-      "  wipe          it loses its data directory",
-      "  backup        kv-cli backup",
-      "  restore       delete the cluster, restore one node from the backup, and check every value",
       "",
       "'bench/peers.sh etcd' or ETCD_BIN provides etcd. Nodes get KV_JAVA_OPTS and ETCD_OPTS, and the client"
           + " gets BENCH_JAVA_OPTS. The output is appended to bench_control-plane.log. Exits with code 1 if a"
@@ -93,8 +75,7 @@ final class Settings {
       split = ",",
       paramLabel = "PHASE",
       description = "See below; or none.")
-  private List<String> phases =
-      List.of("cold", "load", "warm-up", "updates", "watchers:5", "list:5", "sigterm", "restart");
+  private List<String> phases = List.of("cold", "load", "updates");
 
   @Option(
       names = "--turns",
@@ -125,14 +106,8 @@ final class Settings {
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Updates/s of warm-up and updates, for comparing memory; 0 is unlimited.")
+      description = "Updates/s of the phase updates, for comparing memory; 0 is unlimited.")
   int rate;
-
-  @Option(
-      names = "--recovery-rate",
-      paramLabel = "N",
-      description = "Updates/s during recovery; 0 is unlimited.")
-  int recoveryRate;
 
   @Option(
       names = "--heap",
@@ -152,7 +127,7 @@ final class Settings {
   @Option(
       names = "--timeout-seconds",
       paramLabel = "N",
-      description = "Limit for a load, a start or a recovery.")
+      description = "Limit for a load or a start.")
   int timeoutSeconds = 900;
 
   @Option(
@@ -213,8 +188,7 @@ final class Settings {
                     diskCapGb,
                     timeoutSeconds)
                 .allMatch(number -> number > 0)
-            && rate >= 0
-            && recoveryRate >= 0,
+            && rate >= 0,
         "counts, sizes and durations must be positive");
     require(valueBytes <= MAX_VALUE_BYTES, "--value-bytes exceeds 1 MiB");
     boolean oneSize = sizes().size() == 1;
@@ -223,14 +197,10 @@ final class Settings {
         "a kept cluster needs one size and one round");
     require(turns.isEmpty() || oneSize, "--turns needs one size");
     require(
-        turns().stream().noneMatch(step -> step.phase() == Phase.COLD || step.phase().isRecovery()),
-        "--turns accepts neither cold nor the phases of recovery");
+        turns().stream().noneMatch(step -> step.phase() == Phase.COLD),
+        "--turns does not accept cold");
     List<Phase> order = steps().stream().map(Phase.Step::phase).toList();
     require(order.lastIndexOf(Phase.COLD) <= 0, "cold must be the first phase");
-    int restore = order.indexOf(Phase.RESTORE);
-    require(
-        restore < 0 || (restore == order.size() - 1 && !keepsData() && turns.isEmpty()),
-        "restore deletes the cluster: it must be the last phase, with --keep nothing or logs");
   }
 
   private static void require(boolean condition, String message) {

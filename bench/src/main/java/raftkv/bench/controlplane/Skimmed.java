@@ -7,23 +7,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import raftkv.proto.etcd.Event;
-import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.KeyValue;
-import raftkv.proto.etcd.RangeRequest;
-import raftkv.proto.etcd.RangeResponse;
 import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.WatchRequest;
 import raftkv.proto.etcd.WatchResponse;
 
-/**
- * The totals of a watch or range response, parsed without copying its values out of the network
- * buffers.
- */
+/** The totals of a watch response, parsed without copying its values out of the network buffers. */
 final class Skimmed {
   static final MethodDescriptor<WatchRequest, Skimmed> WATCH =
       skimming(WatchGrpc.getWatchMethod(), Skimmed::watchField);
-  static final MethodDescriptor<RangeRequest, Skimmed> RANGE =
-      skimming(KVGrpc.getRangeMethod(), Skimmed::rangeField);
 
   /** Holds the fields between two values. The parser skips what lies beyond its buffer. */
   private static final int BUFFER_BYTES = 128;
@@ -38,7 +30,6 @@ final class Skimmed {
   long lastRevision;
   boolean ascending = true;
   boolean canceled;
-  boolean more;
 
   private final CodedInputStream in;
 
@@ -89,14 +80,6 @@ final class Skimmed {
     switch (WireFormat.getTagFieldNumber(tag)) {
       case WatchResponse.EVENTS_FIELD_NUMBER -> readMessage(Skimmed::eventField);
       case WatchResponse.CANCELED_FIELD_NUMBER -> canceled = in.readBool();
-      default -> in.skipField(tag);
-    }
-  }
-
-  private void rangeField(int tag) throws IOException {
-    switch (WireFormat.getTagFieldNumber(tag)) {
-      case RangeResponse.KVS_FIELD_NUMBER -> readMessage(Skimmed::entryField);
-      case RangeResponse.MORE_FIELD_NUMBER -> more = in.readBool();
       default -> in.skipField(tag);
     }
   }

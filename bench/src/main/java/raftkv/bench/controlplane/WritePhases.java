@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import raftkv.bench.machine.Allocation;
 import raftkv.bench.machine.Machine;
@@ -18,8 +17,7 @@ record WritePhases(Cluster cluster, Figures figures) {
   private static final int PUTS_PER_BATCH = 128;
   private static final int BYTES_PER_BATCH = 256 << 10;
   private static final int KEYS_PER_DELETE = 5_000;
-  private static final int FEW_WATCHERS = 3;
-  private static final int MANY_WATCHERS = 100;
+  private static final int WATCHERS = 3;
   private static final int WATCH_TIMEOUT_SECONDS = 60;
 
   void cold() {
@@ -84,14 +82,10 @@ record WritePhases(Cluster cluster, Figures figures) {
   }
 
   /** Returns the number of updates. */
-  long updates(int seconds) {
+  private long updates(int seconds) {
     int compactions = cluster.compactor.compactions();
     int rate = cluster.settings.rate;
-    long updates =
-        watched(
-            seconds,
-            Stream.generate(Watcher::new).limit(FEW_WATCHERS).toList(),
-            () -> rate == 0 ? Writers.UNLIMITED : Writers.perSecond(rate));
+    long updates = watched(seconds, rate);
     if (updates < 0.95 * rate * seconds) {
       figures.note("did not sustain " + rate + " updates/s");
     }
@@ -101,22 +95,14 @@ record WritePhases(Cluster cluster, Figures figures) {
     return updates;
   }
 
-  /** The writers wait for the slowest watcher, or they would only build a backlog. */
-  void watchers(int seconds) {
-    List<Watcher> watchers = Stream.generate(Watcher::new).limit(MANY_WATCHERS).toList();
-    LongSupplier allowance =
-        () ->
-            watchers.stream().mapToLong(Watcher::events).min().orElseThrow() + 2 * Writers.CLIENTS;
-    watched(seconds, watchers, () -> allowance);
-  }
-
-  private long watched(int seconds, List<Watcher> watchers, Supplier<LongSupplier> allowance) {
+  private long watched(int seconds, int rate) {
+    List<Watcher> watchers = Stream.generate(Watcher::new).limit(WATCHERS).toList();
     List<ClientCall<?, ?>> streams = new ArrayList<>();
     try {
       watchers.forEach(
           watcher -> streams.add(watcher.start(cluster.client.channel(cluster.client.next()))));
       awaitRevision(watchers, 0);
-      return measure(seconds, watchers, allowance.get());
+      return measure(seconds, watchers, rate == 0 ? Writers.UNLIMITED : Writers.perSecond(rate));
     } finally {
       streams.forEach(stream -> stream.cancel("the phase is over", null));
     }

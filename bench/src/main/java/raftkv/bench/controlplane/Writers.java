@@ -24,9 +24,9 @@ import raftkv.proto.etcd.TxnResponse;
  * keys in ascending order or update random ones. Thread-safe.
  */
 final class Writers implements AutoCloseable {
-  static final int CLIENTS = 64;
   static final LongSupplier UNLIMITED = () -> Long.MAX_VALUE;
 
+  private static final int CLIENTS = 64;
   private static final int BATCHES_IN_FLIGHT = 8;
   private static final long RESUME_MILLIS = 1;
   private static final double NANOS_PER_MILLI = 1e6;
@@ -56,7 +56,6 @@ final class Writers implements AutoCloseable {
   private final Histogram latencies = new Histogram(3);
   private final long startNanos = System.nanoTime();
   private long lastResponseNanos = startNanos;
-  private long longestGapNanos;
   private int nextKey;
   private int inFlight;
   private long written;
@@ -197,9 +196,7 @@ final class Writers implements AutoCloseable {
   }
 
   private void onWritten(Write write, long revision) {
-    long now = System.nanoTime();
-    longestGapNanos = Math.max(longestGapNanos, now - lastResponseNanos);
-    lastResponseNanos = now;
+    lastResponseNanos = System.nanoTime();
     written++;
     revisionSum += revision;
     lastRevision = Math.max(lastRevision, revision);
@@ -227,20 +224,13 @@ final class Writers implements AutoCloseable {
     resumeLater();
   }
 
-  synchronized Totals totals() {
+  private Totals totals() {
     return new Totals(written, revisionSum, lastRevision, rejected);
   }
 
   /** The number after the last key that may have been created. */
   synchronized int keysSent() {
     return nextKey;
-  }
-
-  /** Returns the longest time between two acknowledged writes since the previous call. */
-  synchronized double takeLongestGapMillis() {
-    double millis = longestGapNanos / NANOS_PER_MILLI;
-    longestGapNanos = 0;
-    return millis;
   }
 
   /** Stops, waits for the requests in flight, and reports rate and latency. */

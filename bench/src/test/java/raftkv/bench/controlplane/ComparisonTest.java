@@ -34,7 +34,7 @@ class ComparisonTest {
   }
 
   @Test
-  void ratiosAreTakenWithinEachRound() {
+  void aRatioIsTheQuotientOfItsRow() {
     double[][] rounds = {{10, 5, 10}, {20, 4, 40}, {30, 10, 15}};
     for (double[] rates : rounds) {
       add("raftkv", "1g", rates[0], 0);
@@ -43,7 +43,6 @@ class ComparisonTest {
     }
     results.summarize("1g");
     assertThat(lines)
-        .contains(
-            "| 1g | updates | rate | 20 (10–30) | 5 (4–10) | 3 (2–5) | 15 (10–40) | 1 (0.500–2) | - |");
+        .contains("| 1g | updates | rate | 20 (10–30) | 5 (4–10) | 4 | 15 (10–40) | 1.33 | - |");
   }
 }

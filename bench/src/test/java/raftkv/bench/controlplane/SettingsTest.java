@@ -11,9 +11,9 @@ class SettingsTest {
   @Test
   void parsesSizesAndDurations() {
     Settings settings =
-        Settings.parse("--sizes=8g,7keys", "--seconds=3", "--phases=lag,warm-up:9,history");
+        Settings.parse("--sizes=8g,7keys", "--seconds=3", "--phases=idle,updates:9,rest");
     assertThat(settings.sizes()).map(Size::keys).containsExactly(1_953_125, 7);
-    assertThat(settings.steps()).map(Phase.Step::seconds).containsExactly(3, 9, 600);
+    assertThat(settings.steps()).map(Phase.Step::seconds).containsExactly(3, 9, 180);
   }
 
   @ParameterizedTest
@@ -22,10 +22,10 @@ class SettingsTest {
         "--sizes=8",
         "--sizes=999999999g",
         "--value-bytes=0",
-        "--phases=lag:0",
+        "--phases=idle:0",
         "--phases=load,cold",
-        "--phases=restore,list",
-        "--dir=x --phases=restore",
+        "--phases=list",
+        "--turns=cold",
         "--dir=x --rounds=2",
         "--systems=x"
       })

@@ -1,0 +1,51 @@
+"""Cases that measure what a single small request costs."""
+
+import time
+from functools import partial
+
+from cluster import Cluster, Node, debian_program, each
+from session import Session
+from speed import succeeded
+
+CALLS_PER_ROUND = 10
+
+# etcd takes a snapshot after 10,000 entries.
+PUTS = 10_200
+PUTS_PER_SECOND = 10
+KEYS = 1000
+
+
+def run_command(node: Node, *words: str) -> float:
+    """Runs the system's own command line client, and returns its seconds."""
+    program = debian_program("etcdctl") if node.system.is_etcd else node.system.path / "bin/kv-cli"
+    begin = time.monotonic()
+    node.host.run(program, "--endpoints=localhost:2379", *words)
+    return time.monotonic() - begin
+
+
+def command(session: Session) -> None:
+    """One get from a shell: kv-cli beside etcdctl."""
+    with session.clusters() as clusters:
+        for cluster in clusters:
+            run_command(cluster.leader(), "put", "greeting", "hello")
+            succeeded(cluster.leader().load("get", 5))
+        for _ in range(CALLS_PER_ROUND):
+            for cluster in session.in_turns(clusters):
+                session.record(cluster, "one get, s", run_command(cluster.leader(), "get", "greeting"))
+
+
+def record_wear(session: Session, cluster: Cluster) -> None:
+    leader = cluster.leader()
+    before = [node.host.written_bytes() for node in cluster.founders]
+    puts = succeeded(leader.load("put", 2 * PUTS / PUTS_PER_SECOND, keys=KEYS, rate=PUTS_PER_SECOND, count=PUTS))
+    if not cluster.system.is_etcd:
+        # By itself, it would take one only after hours.
+        leader.run_cli("--discover", "snapshot")
+    most = max(node.host.written_bytes() - old for node, old in zip(cluster.founders, before, strict=True))
+    session.record(cluster, "kB written to a node's volume per put", most / puts.ok / 1000)
+
+
+def wear(session: Session) -> None:
+    """The bytes that reach a disk for 10 small puts a second, with a snapshot. One run of 17 minutes."""
+    with session.clusters() as clusters:
+        each(clusters, partial(record_wear, session))
