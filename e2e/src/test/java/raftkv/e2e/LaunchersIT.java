@@ -175,6 +175,23 @@ class LaunchersIT {
     assertThat(tool.err()).isEmpty();
   }
 
+  /** The help creates every command. Two threads that initialize the same classes can deadlock. */
+  @Test
+  void onlyTheSecondThreadLoadsGrpcWhileTheArgumentsAreParsed() throws IOException {
+    String log = "-Xlog:class+init:file=classes.log:tid";
+    assertThat(shell("sh", "kv-cli", "\"$0\" --help", Map.of("KV_JAVA_OPTS", log)).exitCode())
+        .isZero();
+
+    List<String> lines = Files.readAllLines(directory.resolve("classes.log"));
+    String main =
+        lines.stream().filter(line -> line.contains("'raftkv/cli/Main'")).findFirst().orElseThrow();
+    String mainThread = main.substring(0, main.indexOf(']') + 1);
+    assertThat(
+            lines.stream().filter(line -> line.matches(".* Initializing '(io/grpc|com/google)/.*")))
+        .anyMatch(line -> line.contains("/NettyClientHandler'"))
+        .noneMatch(line -> line.startsWith(mainThread));
+  }
+
   @Test
   void quotaBelowOneCoreTurnsOffTheSecondCompiler() throws IOException {
     Path launcher = launcherOnMachine();

@@ -35,8 +35,15 @@ public final class Cli {
   /** For the progress bar, whose control characters must not be escaped. */
   private final Terminal plain;
 
+  private final GrpcStartup grpc;
+
   /** Creates a command line on the terminal. */
   public Cli(Terminal terminal) {
+    this(terminal, new GrpcStartup());
+  }
+
+  Cli(Terminal terminal, GrpcStartup grpc) {
+    this.grpc = grpc;
     this.terminal = terminal.escaped();
     this.plain = terminal;
   }
@@ -46,7 +53,7 @@ public final class Cli {
    * exception.
    */
   public int run(String... args) {
-    if (args.length == 1 && args[0].equals("--version")) {
+    if (asksOnlyForVersion(args)) {
       // Starting picocli would take longer than all the rest.
       terminal.out().print(Version.text() + "\n");
       return terminal.out().checkError() ? withoutOutput(ExitCode.DONE, null) : ExitCode.DONE;
@@ -54,6 +61,10 @@ public final class Cli {
     try (Clients clients = new Clients()) {
       return run(clients, args);
     }
+  }
+
+  static boolean asksOnlyForVersion(String[] args) {
+    return args.length == 1 && args[0].equals("--version");
   }
 
   /** Runs one call with connections that others may use too. */
@@ -149,12 +160,13 @@ public final class Cli {
   }
 
   /** Runs the command, or shows the requested help. */
-  private static int execute(CommandLine.ParseResult parsed, RootCommand root) {
+  private int execute(CommandLine.ParseResult parsed, RootCommand root) {
     CommandLine.ParseResult last = parsed;
     while (last.hasSubcommand()) {
       last = last.subcommand();
     }
     CommandLine command = last.commandSpec().commandLine();
+    grpc.await();
     if (!last.isUsageHelpRequested() && !last.isVersionHelpRequested()) {
       readEnvironment(root, command);
     } else if (!last.unmatched().isEmpty() && !asksForHelp(parsed.originalArgs())) {

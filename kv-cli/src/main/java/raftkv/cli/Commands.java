@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Supplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import raftkv.cli.auth.AuthCommand;
@@ -39,56 +38,57 @@ import raftkv.cli.undo.RevertCommand;
 final class Commands {
   private static final int NAME_WIDTH = 13;
 
+  /** Names classes, because linking a lambda for each command would slow down every call. */
   private static final List<Group> GROUPS =
       List.of(
           new Group("Keys")
-              .with("put", PutCommand::new)
-              .with("get", GetCommand::new)
-              .with("del", DelCommand::new)
-              .with("list", ListCommand::new)
-              .with("count", CountCommand::new)
-              .with("cas", CasCommand::new)
-              .with("txn", TxnCommand::new)
-              .with("watch", WatchCommand::new)
-              .with("outcome", OutcomeCommand::new)
-              .with("ui", UiCommand::new),
+              .with("put", PutCommand.class)
+              .with("get", GetCommand.class)
+              .with("del", DelCommand.class)
+              .with("list", ListCommand.class)
+              .with("count", CountCommand.class)
+              .with("cas", CasCommand.class)
+              .with("txn", TxnCommand.class)
+              .with("watch", WatchCommand.class)
+              .with("outcome", OutcomeCommand.class)
+              .with("ui", UiCommand.class),
           new Group("Leases and locks")
-              .with("lease", LeaseCommand::new)
-              .with("lock", LockCommand::new)
-              .with("elect", ElectCommand::new),
+              .with("lease", LeaseCommand.class)
+              .with("lock", LockCommand.class)
+              .with("elect", ElectCommand.class),
           new Group("History")
-              .with("history", HistoryCommand::new)
-              .with("revert", RevertCommand::new)
-              .with("compact", CompactCommand::new),
+              .with("history", HistoryCommand.class)
+              .with("revert", RevertCommand.class)
+              .with("compact", CompactCommand.class),
           new Group("Files and backups")
-              .with("load", LoadCommand::new)
-              .with("export", ExportCommand::new)
-              .with("backup", BackupCommand::new)
-              .with("backup-alerts", BackupAlertsCommand::new),
+              .with("load", LoadCommand.class)
+              .with("export", ExportCommand.class)
+              .with("backup", BackupCommand.class)
+              .with("backup-alerts", BackupAlertsCommand.class),
           new Group("Monitoring")
-              .with("status", StatusCommand::new)
-              .with("top", TopCommand::new)
-              .with("usage", UsageCommand::new)
-              .with("hash", HashCommand::new)
-              .with("diagnose", DiagnoseCommand::new),
+              .with("status", StatusCommand.class)
+              .with("top", TopCommand.class)
+              .with("usage", UsageCommand.class)
+              .with("hash", HashCommand.class)
+              .with("diagnose", DiagnoseCommand.class),
           new Group("Administration")
-              .with("member", MemberCommand::new)
-              .with("members", MembersCommand::new)
-              .with("transfer", TransferCommand::new)
-              .with("limits", LimitsCommand::new)
-              .with("upgrade", UpgradeCommand::new)
-              .with("forget-client-ids", ForgetClientIdsCommand::new)
-              .with("snapshot", SnapshotCommand::new),
+              .with("member", MemberCommand.class)
+              .with("members", MembersCommand.class)
+              .with("transfer", TransferCommand.class)
+              .with("limits", LimitsCommand.class)
+              .with("upgrade", UpgradeCommand.class)
+              .with("forget-client-ids", ForgetClientIdsCommand.class)
+              .with("snapshot", SnapshotCommand.class),
           new Group("Users")
-              .with("user", UserCommand::new)
-              .with("role", RoleCommand::new)
-              .with("auth", AuthCommand::new),
+              .with("user", UserCommand.class)
+              .with("role", RoleCommand.class)
+              .with("auth", AuthCommand.class),
           new Group("Shell and help")
-              .with("shell", ShellCommand::new)
-              .with("completion", CompletionCommand::new)
-              .with("help", HelpCommand::new));
+              .with("shell", ShellCommand.class)
+              .with("completion", CompletionCommand.class)
+              .with("help", HelpCommand.class));
 
-  private static final Map<String, Supplier<Subcommand>> ALL = new LinkedHashMap<>();
+  private static final Map<String, Class<? extends Subcommand>> ALL = new LinkedHashMap<>();
 
   static {
     GROUPS.forEach(group -> ALL.putAll(group.commands));
@@ -98,13 +98,13 @@ final class Commands {
 
   private static final class Group {
     final String title;
-    final Map<String, Supplier<Subcommand>> commands = new LinkedHashMap<>();
+    final Map<String, Class<? extends Subcommand>> commands = new LinkedHashMap<>();
 
     Group(String title) {
       this.title = title;
     }
 
-    Group with(String name, Supplier<Subcommand> command) {
+    Group with(String name, Class<? extends Subcommand> command) {
       commands.put(name, command);
       return this;
     }
@@ -116,7 +116,15 @@ final class Commands {
   }
 
   static Subcommand create(String name) {
-    return Objects.requireNonNull(ALL.get(name)).get();
+    try {
+      return classOf(name).getDeclaredConstructor().newInstance();
+    } catch (ReflectiveOperationException broken) {
+      throw new IllegalStateException("cannot create the command " + name, broken);
+    }
+  }
+
+  private static Class<? extends Subcommand> classOf(String name) {
+    return Objects.requireNonNull(ALL.get(name));
   }
 
   /** Makes the help of the root command start with the groups. */
@@ -139,7 +147,7 @@ final class Commands {
     for (Group group : GROUPS) {
       text.append(String.format("%n%s:%n", group.title));
       for (String name : group.commands.keySet()) {
-        Command command = create(name).getClass().getAnnotation(Command.class);
+        Command command = classOf(name).getAnnotation(Command.class);
         if (!command.hidden()) {
           text.append(row(name, command.description()[0]));
         }

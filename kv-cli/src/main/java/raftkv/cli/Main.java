@@ -1,7 +1,5 @@
 package raftkv.cli;
 
-import io.grpc.netty.shaded.io.netty.util.internal.logging.InternalLoggerFactory;
-import io.grpc.netty.shaded.io.netty.util.internal.logging.JdkLoggerFactory;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -11,41 +9,36 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.Security;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.logging.Level;
-import java.util.logging.Logger;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Terminal;
 import raftkv.os.OperatingSystem;
 
 /** The entry point of the process. */
 public final class Main {
-  private static final String NETTY = "io.grpc.netty.shaded.io.netty.";
-
   /** The bits for the file type in a POSIX mode. */
   private static final int FILE_TYPE = 0xf000;
 
   private static final int PIPE = 0x1000;
   private static final int SOCKET = 0xc000;
 
-  /** Referenced here, because a logger that is garbage-collected loses its level. */
-  private static final Logger GRPC = Logger.getLogger("io.grpc");
-
   private Main() {}
 
   /** Runs one command and exits with its code. */
   public static void main(String[] args) {
     Thread.setDefaultUncaughtExceptionHandler(Main::crash);
-    configureNetty();
-    disableGrpcLog();
+    GrpcStartup grpc = new GrpcStartup();
+    if (!Cli.asksOnlyForVersion(args)) {
+      grpc.start();
+    }
     PrintStream out = utf8(FileDescriptor.out);
     PrintStream err = utf8(FileDescriptor.err);
     Terminal terminal = new Terminal(out, err, System.in, environment(), Main::isOutPipe);
-    int code = run(terminal, args);
+    int code = run(terminal, grpc, args);
     out.flush();
     err.flush();
+    grpc.await();
     System.exit(code);
   }
 
@@ -64,7 +57,7 @@ public final class Main {
     }
   }
 
-  private static int run(Terminal terminal, String[] args) {
+  private static int run(Terminal terminal, GrpcStartup grpc, String[] args) {
     if (OperatingSystem.isWindows()) {
       Charset codePage = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
       String asTyped = terminal.environment().get(UndecodableArgument.AS_TYPED);
@@ -74,7 +67,7 @@ public final class Main {
         return ExitCode.USAGE;
       }
     }
-    return new Cli(terminal).run(args);
+    return new Cli(terminal, grpc).run(args);
   }
 
   /**
@@ -89,32 +82,6 @@ public final class Main {
     variables.putAll(System.getenv());
     variables.putAll(Map.of("KV_STDIN_TTY", "1", "KV_STDOUT_TTY", "1", "KV_STDERR_TTY", "1"));
     return variables;
-  }
-
-  /**
-   * Turns gRPC's log off. Commands report errors themselves, and gRPC would print a stack trace for
-   * an unknown host. Netty would start Log4j if it finds it, as in an installation, which has one
-   * jar for client and node.
-   */
-  private static void disableGrpcLog() {
-    GRPC.setLevel(Level.OFF);
-    InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
-  }
-
-  /**
-   * Sets properties that Netty would otherwise determine itself, which takes 100 ms per call. Has
-   * to run before the first class of Netty is loaded.
-   */
-  private static void configureNetty() {
-    System.setProperty(NETTY + "transport.noNative", "true");
-    System.setProperty(NETTY + "allocator.type", "unpooled");
-    System.setProperty(NETTY + "jfr.enabled", "false");
-    System.setProperty(NETTY + "leakDetection.level", "disabled");
-    System.setProperty(NETTY + "machineId", "00:00:00:00:00:01");
-    System.setProperty(NETTY + "processId", "1");
-    // A recreated container has a new address.
-    Security.setProperty("networkaddress.cache.ttl", "0");
-    Security.setProperty("networkaddress.cache.negative.ttl", "0");
   }
 
   /**

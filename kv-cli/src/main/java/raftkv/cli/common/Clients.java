@@ -1,6 +1,7 @@
 package raftkv.cli.common;
 
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +12,9 @@ import raftkv.client.KvClient;
 
 /** The clients of a call, or of all calls of a shell. One is made for each configuration. */
 public final class Clients implements AutoCloseable {
-  private final Map<Key, KvClient> clients = new HashMap<>();
+  /** Not a map, because the first hashCode or equals of a record takes 30 ms to link. */
+  private final List<Open> clients = new ArrayList<>();
+
   private final Map<User, Supplier<String>> passwords = new HashMap<>();
 
   private final List<String> defaultEndpoints;
@@ -35,24 +38,30 @@ public final class Clients implements AutoCloseable {
   private record Key(
       ClientConfig config, boolean discovers, @Nullable String serverName, @Nullable User user) {}
 
+  private record Open(Key key, KvClient client) {}
+
   public KvClient get(
       ClientConfig config,
       boolean discovers,
       @Nullable String serverName,
       @Nullable User user,
       Terminal terminal) {
-    return clients.computeIfAbsent(
-        new Key(config, discovers, serverName, user),
-        key -> {
-          KvClient.Builder builder = KvClient.builder(config).discovery(discovers);
-          if (serverName != null) {
-            builder.tlsServerName(serverName);
-          }
-          if (user != null) {
-            builder.credentials(user.name, passwordOf(user, terminal));
-          }
-          return builder.connect();
-        });
+    Key key = new Key(config, discovers, serverName, user);
+    for (Open open : clients) {
+      if (open.key.equals(key)) {
+        return open.client;
+      }
+    }
+    KvClient.Builder builder = KvClient.builder(config).discovery(discovers);
+    if (serverName != null) {
+      builder.tlsServerName(serverName);
+    }
+    if (user != null) {
+      builder.credentials(user.name, passwordOf(user, terminal));
+    }
+    KvClient client = builder.connect();
+    clients.add(new Open(key, client));
+    return client;
   }
 
   /** Returns the user's password source. Only the first call can prompt. */
@@ -63,6 +72,6 @@ public final class Clients implements AutoCloseable {
 
   @Override
   public void close() {
-    clients.values().forEach(KvClient::close);
+    clients.forEach(open -> open.client.close());
   }
 }

@@ -126,7 +126,7 @@ public final class Attempts {
     Copy waited = newest;
     if (waited != null && waited.number() == number) {
       newest = copyFor(number, waited.endpoint(), waited.term(), nowNanos);
-      outstanding.set(outstanding.indexOf(waited), newest);
+      outstanding.set(positionOf(number), newest);
     }
   }
 
@@ -390,11 +390,17 @@ public final class Attempts {
   }
 
   private @Nullable Copy takeOutstanding(int number) {
+    int position = positionOf(number);
+    return position < 0 ? null : outstanding.remove(position);
+  }
+
+  /** Or -1. Unlike indexOf, it needs no record's equals, whose first call takes 20 ms to link. */
+  private int positionOf(int number) {
     for (int i = 0; i < outstanding.size(); i++) {
       if (outstanding.get(i).number() == number) {
-        return outstanding.remove(i);
+        return i;
       }
     }
-    return null;
+    return -1;
   }
 }
