@@ -76,7 +76,8 @@
     <google-java-format.version>1.28.0</google-java-format.version>
 
     <config.directory>${maven.multiModuleProjectDirectory}/config</config.directory>
-    <doclint>-Xdoclint:all,-missing</doclint>
+    <!-- Profile "lint" checks the comments, which slows the compiler down. -->
+    <doclint>-Xdoclint:none</doclint>
     <lint.categories>-Xlint:all</lint.categories>
     <!-- Set for newer virtual machines by a profile below. -->
     <test.jvm.newer/>
@@ -89,7 +90,8 @@
     <test.jvm.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=128m</test.jvm.classes>
     <test.jvm>-Xmx768m -XX:+UseSerialGC ${test.jvm.classes} ${test.jvm.compiler} ${test.jvm.pages} ${test.jvm.newer}</test.jvm>
     <!-- How many JVMs run a module's tests. Each one loads and compiles the same code again, which costs more
-         than most default tests do. Many long tests wait, so they get more JVMs than there are cores. -->
+         than most default tests do. Only the large modules that others wait for get two, because nothing else
+         can be built meanwhile. Many long tests wait, so they get more JVMs than there are cores. -->
     <test.forks.default>1</test.forks.default>
     <test.forks.long>4</test.forks.long>
     <test.forks>${test.forks.default}</test.forks>
@@ -643,6 +645,7 @@
     <profile>
       <id>lint</id>
       <properties>
+        <doclint>-Xdoclint:all,-missing</doclint>
         <!-- log4j's classes name annotations that are not on the class path. -->
         <lint.categories>-Xlint:all,-classfile</lint.categories>
         <!-- Nothing here is to be run. Failsafe does not hear skipTests. -->

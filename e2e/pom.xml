@@ -10,6 +10,7 @@
   <description>Tests only, last: layers over all modules, real processes, the commands of the README</description>
 
   <properties>
+    <test.forks.default>2</test.forks.default>
     <!-- Each fork runs a cluster of processes. -->
     <test.forks.long>2</test.forks.long>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>

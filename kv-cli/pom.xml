@@ -12,7 +12,6 @@
   <properties>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
-    <!-- Many of these tests wait, and only e2e is left to build. -->
     <test.forks.default>2</test.forks.default>
     <test.forks.long>3</test.forks.long>
     <!-- Class archives take longer to make than they save the default tests. Two profiles need them. -->

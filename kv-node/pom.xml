@@ -11,6 +11,7 @@
 
   <properties>
     <!-- These tests never wait, so more JVMs would only add warm-up time. -->
+    <test.forks.default>2</test.forks.default>
     <test.forks.long>2</test.forks.long>
   </properties>
 

@@ -11,6 +11,7 @@
 
   <properties>
     <main.class>raftkv.server.Main</main.class>
+    <test.forks.default>2</test.forks.default>
   </properties>
 
   <dependencies>

@@ -9,6 +9,10 @@
   <artifactId>kv-testing</artifactId>
   <description>A real cluster inside a test's JVM, with a JUnit extension</description>
 
+  <properties>
+    <test.forks.default>2</test.forks.default>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>raftkv</groupId>

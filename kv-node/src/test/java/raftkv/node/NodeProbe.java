@@ -1,10 +1,13 @@
 package raftkv.node;
 
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -195,18 +198,41 @@ public final class NodeProbe implements Instrumentation {
     @Nullable Object around(String method, Object[] args, Callable<Object> real) throws Exception;
   }
 
+  /** Avoids an access check and a new lambda for each call, which are both slow without C2. */
   private static <T> T intercept(Class<T> port, T target, Interceptor interceptor) {
+    Set<Method> accessible = ConcurrentHashMap.newKeySet();
     return port.cast(
         Proxy.newProxyInstance(
             port.getClassLoader(),
             new Class<?>[] {port},
             (proxy, method, args) -> {
+              if (!accessible.contains(method)) {
+                method.setAccessible(true);
+                accessible.add(method);
+              }
               try {
                 return interceptor.around(
-                    method.getName(), args, () -> method.invoke(target, args));
+                    method.getName(), args, new RealCall(target, method, args));
               } catch (InvocationTargetException thrown) {
                 throw thrown.getCause();
               }
             }));
+  }
+
+  private static final class RealCall implements Callable<Object> {
+    private final Object target;
+    private final Method method;
+    private final Object[] args;
+
+    RealCall(Object target, Method method, Object[] args) {
+      this.target = target;
+      this.method = method;
+      this.args = args;
+    }
+
+    @Override
+    public Object call() throws ReflectiveOperationException {
+      return method.invoke(target, args);
+    }
   }
 }
