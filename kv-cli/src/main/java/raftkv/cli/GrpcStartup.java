@@ -56,7 +56,7 @@ final class GrpcStartup implements Runnable {
     disableLog();
     try {
       loadClasses();
-    } catch (RuntimeException failed) {
+    } catch (RuntimeException | LinkageError failed) {
       // A command that needs the network fails for the same reason, and reports it.
     }
   }

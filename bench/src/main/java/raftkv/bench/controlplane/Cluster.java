@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import raftkv.bench.machine.DiskUse;
 import raftkv.bench.machine.Machine;
 import raftkv.bench.machine.Spent;
@@ -148,23 +147,6 @@ final class Cluster implements AutoCloseable {
     }
     peakDiskBytes = 0;
     peakAnonymousMib = 0;
-  }
-
-  /** Runs {@code kv-cli} on this cluster. */
-  void cli(String... arguments) throws IOException {
-    Stream<String> endpoints = Stream.of("--endpoints", String.join(",", nodes.endpoints));
-    Path output = nodes.directory.resolve("kv-cli.out");
-    Process tool =
-        nodes.startCli(
-            output, Stream.concat(endpoints, Stream.of(arguments)).toArray(String[]::new));
-    try {
-      await("kv-cli", () -> !tool.isAlive());
-    } finally {
-      tool.destroyForcibly();
-    }
-    if (tool.exitValue() != 0) {
-      throw new IOException("kv-cli exited with code " + tool.exitValue() + ": " + tail(output));
-    }
   }
 
   private static String tail(Path output) throws IOException {

@@ -66,10 +66,6 @@ record ClusterRun(Settings settings, String system, Size size, Results results) 
     if (settings.has(Phase.COLD)) {
       cluster.nodes.kill();
     }
-    if (!cluster.nodes.isEtcd() && settings.historySize != null) {
-      cluster.startAll();
-      cluster.cli("limits", "--history-size", settings.historySize);
-    }
     run(cluster, settings.steps());
   }
 

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -36,7 +35,6 @@ final class Nodes implements AutoCloseable {
   final List<String> endpoints;
   private final Settings settings;
   private final Map<Integer, ProcessHandle> running = new TreeMap<>();
-  private final List<Process> tools = new ArrayList<>();
   private boolean closed;
 
   /** Prepares a new cluster, or finds the one in the directory. Starts no node. */
@@ -148,14 +146,6 @@ final class Nodes implements AutoCloseable {
     Files.writeString(file(id, ".pid"), Long.toString(node.pid()));
   }
 
-  /** Starts {@code kv-cli}, without the nodes' profiling options. */
-  synchronized Process startCli(Path output, String... arguments) throws IOException {
-    String path = settings.programs(system).resolve("bin/kv-cli").toString();
-    Process tool = launcher("env", "-u", "KV_JAVA_OPTS", path).with(arguments).start(output);
-    tools.add(tool);
-    return tool;
-  }
-
   private Launcher launcher(String... command) throws IOException {
     if (closed) {
       throw new IOException("the benchmark is shutting down");
@@ -180,7 +170,6 @@ final class Nodes implements AutoCloseable {
       return;
     }
     closed = true;
-    tools.forEach(tool -> tool.destroyForcibly().onExit().join());
     if (settings.keep() != Settings.Keep.RUNNING) {
       kill();
     }

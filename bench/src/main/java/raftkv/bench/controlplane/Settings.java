@@ -115,9 +115,6 @@ final class Settings {
       description = "KV_HEAP. A kept cluster remembers it.")
   @Nullable String heap;
 
-  @Option(names = "--history-size", paramLabel = "SIZE", description = "Passed to 'kv-cli limits'.")
-  @Nullable String historySize;
-
   @Option(
       names = "--disk-cap-gb",
       paramLabel = "N",

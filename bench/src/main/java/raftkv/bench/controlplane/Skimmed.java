@@ -14,8 +14,7 @@ import raftkv.proto.etcd.WatchResponse;
 
 /** The totals of a watch response, parsed without copying its values out of the network buffers. */
 final class Skimmed {
-  static final MethodDescriptor<WatchRequest, Skimmed> WATCH =
-      skimming(WatchGrpc.getWatchMethod(), Skimmed::watchField);
+  static final MethodDescriptor<WatchRequest, Skimmed> WATCH = watchMethod();
 
   /** Holds the fields between two values. The parser skips what lies beyond its buffer. */
   private static final int BUFFER_BYTES = 128;
@@ -41,8 +40,8 @@ final class Skimmed {
     in = CodedInputStream.newInstance(stream, BUFFER_BYTES);
   }
 
-  private static <Q> MethodDescriptor<Q, Skimmed> skimming(
-      MethodDescriptor<Q, ?> method, FieldReader reader) {
+  private static MethodDescriptor<WatchRequest, Skimmed> watchMethod() {
+    MethodDescriptor<WatchRequest, WatchResponse> method = WatchGrpc.getWatchMethod();
     MethodDescriptor.Marshaller<Skimmed> responses =
         new MethodDescriptor.Marshaller<>() {
           @Override
@@ -54,7 +53,7 @@ final class Skimmed {
           public Skimmed parse(InputStream stream) {
             try {
               Skimmed response = new Skimmed(stream);
-              response.readFields(reader);
+              response.readFields(Skimmed::watchField);
               return response;
             } catch (IOException malformed) {
               throw new UncheckedIOException(malformed);
