@@ -41,6 +41,11 @@ class OneAddressTest {
     return new KvClient(config.withTimeout(BusyMachine.TIMEOUT), style);
   }
 
+  /** The client may end at either node, because it tries a second one while the first is slow. */
+  private List<FakeWatch> watchesElsewhere() {
+    return nodes.stream().skip(1).flatMap(node -> node.watches().stream()).toList();
+  }
+
   @AfterEach
   void stop() {
     client.close();
@@ -72,9 +77,9 @@ class OneAddressTest {
 
     balancer.muteOpenConnections();
 
-    await().until(() -> cluster.node(2).watches().size() == 1);
+    await().until(() -> watchesElsewhere().size() == 1);
     // After a failed ping, gRPC would have reconnected without a check.
-    assertThat(cluster.node(2).healthChecks()).isPositive();
+    assertThat(cluster.node(2).healthChecks() + cluster.node(3).healthChecks()).isPositive();
   }
 
   @Tag("long")
@@ -188,7 +193,7 @@ class OneAddressTest {
                   .skip(1)
                   .filter(FakeWatch::isOpen)
                   .forEach(watch -> watch.end(full));
-              return !cluster.node(2).watches().isEmpty();
+              return !watchesElsewhere().isEmpty();
             });
 
     await().until(() -> cluster.node(1).watches().stream().noneMatch(FakeWatch::isOpen));
@@ -208,7 +213,7 @@ class OneAddressTest {
     Treatment refusal = Treatment.refuse(Refusal.of(Code.UNAVAILABLE, reason));
     cluster.node(1).next(Collections.nCopies(1_000, refusal).toArray(Treatment[]::new));
 
-    assertThat(client.get("k", ReadMode.STALE).by().nodeId()).isEqualTo(2);
+    assertThat(client.get("k", ReadMode.STALE).by().nodeId()).isIn(2, 3);
   }
 
   @Test
