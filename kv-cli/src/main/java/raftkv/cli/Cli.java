@@ -143,6 +143,8 @@ public final class Cli {
     line.setErr(LineFeeds.forHelp(terminal.err()));
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setUsageHelpAutoWidth(false);
+    // Output to a terminal is escaped, so color codes would appear as text.
+    line.setColorScheme(CommandLine.Help.defaultColorScheme(CommandLine.Help.Ansi.OFF));
   }
 
   /**

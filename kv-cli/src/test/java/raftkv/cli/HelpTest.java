@@ -7,6 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
 import raftkv.cli.CallFixture.Call;
 
@@ -38,6 +39,21 @@ class HelpTest {
       assertThat(help).contains("see 'kv-cli --help'", "\n  kv-cli lock deploy -- ./deploy.sh\n");
       assertThat(fixture.call("lock", "--help").out()).isEqualTo(help);
       assertThat(fixture.call("help", "lease", "grant").out()).contains("kv-cli lease grant 60s");
+    }
+  }
+
+  /** The property makes picocli assume a terminal, which a test's JVM does not have. */
+  @ParameterizedTest
+  @ValueSource(strings = {"--help", "help lock", "lock --help"})
+  void helpHasNoColorCodes(String command) {
+    System.setProperty("picocli.ansi", "true");
+    try (CallFixture fixture = new CallFixture()) {
+      String help = fixture.call(command.split(" ")).out();
+
+      assertThat(help).contains("Usage: kv-cli").doesNotContain("\033");
+      assertThat(fixture.atTerminal(command.split(" ")).out()).isEqualTo(help);
+    } finally {
+      System.clearProperty("picocli.ansi");
     }
   }
 
