@@ -17,7 +17,7 @@ SLOW_FSYNC = GP3._replace(latency_ms=10)
 
 
 def warm_up(cluster: Cluster) -> None:
-    """Lets the JIT compiler finish."""
+    """Lets the JIT compiler do the most urgent part of its work."""
     seconds = 3 if cluster.system.is_etcd else 35
     together(
         *[partial(node.load, "put", seconds, in_flight=16) for node in cluster.founders],
