@@ -26,7 +26,6 @@ class OutputIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
-  /** Uses {@code script}, which runs a command in a new terminal. */
   @Test
   void controlCharactersAreEscapedOnTerminalsOnly() {
     assumeThat(SCRIPT).exists();
@@ -37,12 +36,31 @@ class OutputIT {
         client.put("k", "a\u001b[2Jb");
       }
 
-      Program terminal = shell(cluster, SCRIPT + " -q -e -c \"'$0' get k\" /dev/null");
+      Program terminal = shell(cluster, onTerminal("get k"));
       Program pipe = shell(cluster, "KV_STDOUT_TTY=1 \"$0\" get k | cat");
 
       assertThat(terminal.out()).contains("a\\x1b[2Jb").doesNotContain("\u001b");
       assertThat(pipe.out()).isEqualTo("a\u001b[2Jb\n");
     }
+  }
+
+  @Test
+  void helpHasNoColorCodesOnTerminals() {
+    assumeThat(SCRIPT).exists();
+
+    Program terminal = shell(Map.of("TERM", "xterm"), onTerminal("put --help"));
+
+    assertThat(terminal.out()).contains("--ttl").doesNotContain("\u001b", "\\x1b");
+  }
+
+  /** Serial consoles report no size. */
+  @Test
+  void shellShowsItsPromptOnTerminalsWithoutSize() {
+    assumeThat(SCRIPT).exists();
+
+    Program terminal = shell(Map.of("TERM", "xterm"), "echo exit | " + onTerminal("shell"));
+
+    assertThat(terminal.out()).contains("kv> ");
   }
 
   @Test
@@ -67,8 +85,16 @@ class OutputIT {
     }
   }
 
+  /** Uses {@code script}, which runs a command in a new terminal of size 0. */
+  private static String onTerminal(String arguments) {
+    return SCRIPT + " -q -e -c \"'$0' " + arguments + "\" /dev/null";
+  }
+
   private Program shell(Cluster cluster, String script) {
-    Map<String, String> environment = Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints()));
+    return shell(Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints())), script);
+  }
+
+  private Program shell(Map<String, String> environment, String script) {
     String launcher = Installation.launcher("kv-cli").toString();
     return Program.run(directory, environment, LIMIT, List.of("sh", "-c", script, launcher));
   }

@@ -12,6 +12,7 @@ import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.ParsedLine;
 import org.jline.reader.UserInterruptException;
+import org.jline.terminal.Size;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
 import org.jspecify.annotations.Nullable;
@@ -43,9 +44,12 @@ final class EditedInput implements ShellInput, AutoCloseable {
     this.root = root;
     this.commands = commands;
     // Otherwise JLine asks the terminal what it can do, and an answer over a slow line would be
-    // taken
-    // for typed text.
+    // taken for typed text.
     terminal = TerminalBuilder.builder().system(true).graphemeCluster(false).build();
+    if (terminal.getColumns() == 0) {
+      // A serial console reports no size, and JLine would then show neither prompt nor input.
+      terminal.setSize(Size.of(80, 24));
+    }
     Thread shell = Thread.currentThread();
     terminal.handle(Terminal.Signal.INT, signal -> shell.interrupt());
     reader =
