@@ -142,6 +142,24 @@ class OffSiteCopyTest {
   }
 
   @Test
+  void theLogIsUploadedLessOftenWhileDeletionsAreRefused() {
+    site.bucket.allowsDeletion = false;
+    site.run(20_000, 1);
+    idle(MINUTE);
+    site.bucket.allowsDeletion = true;
+    long whileRefused = uploadsInFiveMinutes();
+    idle(Site.HOUR);
+
+    assertThat(uploadsInFiveMinutes() - whileRefused).isEqualTo(300 / 10 - 300 / 12);
+  }
+
+  private long uploadsInFiveMinutes() {
+    long before = site.bucket.uploads;
+    site.run(5 * MINUTE, 1);
+    return site.bucket.uploads - before;
+  }
+
+  @Test
   void anObjectThatSomeoneDeletesIsUploadedAgain() {
     days(1);
     FileName base = objects().get(0);

@@ -39,7 +39,7 @@ import raftkv.cli.backup.HistoryCheck.Verdict;
  * any.
  */
 final class BucketSurvey {
-  /** Costs 11,520 listings a day, or 23,000 if the bucket keeps a day's small segments. */
+  /** Costs 11,520 listings a day, or 21,000 if the bucket keeps a day's small segments. */
   private static final Duration INTERVAL = Duration.ofSeconds(30);
 
   private static final Duration VALIDITY = Duration.ofSeconds(40);

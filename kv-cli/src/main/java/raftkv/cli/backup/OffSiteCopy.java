@@ -53,6 +53,9 @@ public final class OffSiteCopy {
   /** Costs 8,640 uploads a day, and as many deletions. */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
+  /** If the bucket refuses deletions, each small object is also listed for up to a day. */
+  private static final Duration KEPT_LOG_INTERVAL = Duration.ofSeconds(12);
+
   private static final Duration FILES_INTERVAL = Duration.ofSeconds(30);
 
   /** A bucket may forbid deletions for good, so a refused one is retried only this often. */
@@ -103,7 +106,7 @@ public final class OffSiteCopy {
   private volatile long progressNanos;
 
   private long verdictNanos;
-  private long deleteDueNanos;
+  private volatile long deleteDueNanos;
   private int deletions;
 
   /** A base, or consecutive segments that become one object. */
@@ -251,7 +254,7 @@ public final class OffSiteCopy {
         newLog.removeAll(upload.run());
       }
     }
-    return LOG_INTERVAL;
+    return isDeletionPaused() ? KEPT_LOG_INTERVAL : LOG_INTERVAL;
   }
 
   private @Nullable Duration copyFiles() throws IOException {
@@ -465,9 +468,11 @@ public final class OffSiteCopy {
   }
 
   private boolean canDelete() {
-    return survey.verdict() == Verdict.SAME
-        && clock.nanos() - deleteDueNanos >= 0
-        && deletions < MAX_DELETIONS;
+    return survey.verdict() == Verdict.SAME && !isDeletionPaused() && deletions < MAX_DELETIONS;
+  }
+
+  private boolean isDeletionPaused() {
+    return clock.nanos() - deleteDueNanos < 0;
   }
 
   /** A bucket may forbid this on purpose, so a failure is no fault of the copy. */
