@@ -34,7 +34,7 @@ import raftkv.cli.backup.HistoryCheck.Verdict;
  *
  * <p>It has three threads, so that a base holds up neither the log nor the status. The first runs
  * the {@link BucketSurvey}, without whose consent the others do nothing. The second joins the
- * segments of the last ten seconds into an object. The third compares the directory with what the
+ * segments of the last few seconds into an object. The third compares the directory with what the
  * bucket holds, uploads what is missing, and deletes. No progress is kept on disk, so a kill needs
  * no repair.
  *
