@@ -11,6 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
@@ -36,7 +38,7 @@ class OutputIT {
         client.put("k", "a\u001b[2Jb");
       }
 
-      Program terminal = shell(cluster, onTerminal("get k"));
+      Program terminal = shell(cluster, onTerminal("'$0' get k"));
       Program pipe = shell(cluster, "KV_STDOUT_TTY=1 \"$0\" get k | cat");
 
       assertThat(terminal.out()).contains("a\\x1b[2Jb").doesNotContain("\u001b");
@@ -48,19 +50,21 @@ class OutputIT {
   void helpHasNoColorCodesOnTerminals() {
     assumeThat(SCRIPT).exists();
 
-    Program terminal = shell(Map.of("TERM", "xterm"), onTerminal("put --help"));
+    Program terminal = shell(Map.of("TERM", "xterm"), onTerminal("'$0' put --help"));
 
     assertThat(terminal.out()).contains("--ttl").doesNotContain("\u001b", "\\x1b");
   }
 
   /** Serial consoles report no size. */
-  @Test
-  void shellShowsItsPromptOnTerminalsWithoutSize() {
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 132", "50, 0"})
+  void shellShowsItsPromptOnTerminalsWithoutSizeAndLeavesThemSo(int rows, int columns) {
     assumeThat(SCRIPT).exists();
+    String commands = "stty rows " + rows + " cols " + columns + "; '$0' shell; stty size";
 
-    Program terminal = shell(Map.of("TERM", "xterm"), "echo exit | " + onTerminal("shell"));
+    Program terminal = shell(Map.of("TERM", "xterm"), "echo exit | " + onTerminal(commands));
 
-    assertThat(terminal.out()).contains("kv> ");
+    assertThat(terminal.out()).contains("kv> ").endsWith(rows + " " + columns + "\r\n");
   }
 
   @Test
@@ -85,9 +89,9 @@ class OutputIT {
     }
   }
 
-  /** Uses {@code script}, which runs a command in a new terminal of size 0. */
-  private static String onTerminal(String arguments) {
-    return SCRIPT + " -q -e -c \"'$0' " + arguments + "\" /dev/null";
+  /** Uses {@code script}, which runs commands in a new terminal of size 0. */
+  private static String onTerminal(String commands) {
+    return SCRIPT + " -q -e -c \"" + commands + "\" /dev/null";
   }
 
   private Program shell(Cluster cluster, String script) {

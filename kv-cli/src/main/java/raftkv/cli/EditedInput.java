@@ -38,6 +38,7 @@ final class EditedInput implements ShellInput, AutoCloseable {
   private final RootCommand root;
   private final Collection<String> commands;
   private final Terminal terminal;
+  private final Size reportedSize;
   private final LineReader reader;
 
   EditedInput(RootCommand root, Collection<String> commands) throws IOException {
@@ -46,9 +47,9 @@ final class EditedInput implements ShellInput, AutoCloseable {
     // Otherwise JLine asks the terminal what it can do, and an answer over a slow line would be
     // taken for typed text.
     terminal = TerminalBuilder.builder().system(true).graphemeCluster(false).build();
-    if (terminal.getColumns() == 0) {
-      // A serial console reports no size, and JLine would then show neither prompt nor input.
-      terminal.setSize(Size.of(80, 24));
+    reportedSize = terminal.getSize();
+    if (isSizeUnknown()) {
+      terminal.setSize(assumedSize());
     }
     Thread shell = Thread.currentThread();
     terminal.handle(Terminal.Signal.INT, signal -> shell.interrupt());
@@ -104,8 +105,24 @@ final class EditedInput implements ShellInput, AutoCloseable {
     }
   }
 
+  /** A serial console reports 0, and JLine would then show neither prompt nor input. */
+  private boolean isSizeUnknown() {
+    return reportedSize.getColumns() == 0 || reportedSize.getRows() == 0;
+  }
+
+  private Size assumedSize() {
+    int columns = reportedSize.getColumns();
+    int rows = reportedSize.getRows();
+    return Size.of(columns == 0 ? 80 : columns, rows == 0 ? 24 : rows);
+  }
+
   @Override
   public void close() throws IOException {
-    terminal.close();
+    try (terminal) {
+      // A size that the user has set since then stays.
+      if (isSizeUnknown() && terminal.getSize().equals(assumedSize())) {
+        terminal.setSize(reportedSize);
+      }
+    }
   }
 }
