@@ -121,7 +121,7 @@ public final class RaftRuntime {
     this.patience = new Patience(context, inbox);
     this.announcer = new CommitAnnouncer(context);
     this.diskWatch = new DiskWatch(context, patience);
-    this.readiness = new Readiness(context, ports.machine(), routers.reads, diskWatch);
+    this.readiness = new Readiness(context, ports, routers.reads, diskWatch);
     this.capacityWatch = new CapacityWatch(context, ports.log());
     this.replicas = new ReplicaCheck(context, ports, ring, inbox, this::onDiverged);
     this.snapshots = new Snapshots(context, ports, inbox, replicas, routers);
@@ -405,6 +405,9 @@ public final class RaftRuntime {
     }
     if (inbox.peers.takeArriving(peer)) {
       raft.messageArriving(peer);
+      if (peer.equals(raft.leader())) {
+        readiness.onLeaderHeard(peer);
+      }
     }
     if (lost) {
       raft.linkLost(peer);
@@ -442,6 +445,7 @@ public final class RaftRuntime {
         && envelope.term() == raft.term()
         && peer.equals(raft.leader())) {
       context.lag.onLeaderCommit(append.leaderCommit());
+      readiness.onLeaderHeard(peer);
     }
   }
 

@@ -168,6 +168,12 @@ public interface Transport {
    */
   String linkState(NodeId peer);
 
+  /**
+   * How long ago the peer last responded on this node's link to it, which is pinged once a second;
+   * {@code Long.MAX_VALUE} if there is no link. Called on the loop.
+   */
+  long pongAgeNanos(NodeId peer);
+
   /** Receives what arrives on the links. All methods are called on the loop and return at once. */
   interface Receiver {
     /**

@@ -333,6 +333,11 @@ public final class MemoryNetwork {
     public String linkState(NodeId peer) {
       return reach(peer) != null && passes(self, peer) ? "connected" : "refused";
     }
+
+    @Override
+    public long pongAgeNanos(NodeId peer) {
+      return reach(peer) != null && passes(self, peer) && passes(peer, self) ? 0 : Long.MAX_VALUE;
+    }
   }
 
   /** A forwarded write that is not answered yet. */

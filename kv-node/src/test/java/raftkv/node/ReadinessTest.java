@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.fail;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -252,6 +253,60 @@ final class ReadinessTest extends MemberCluster {
 
     network.heal();
     assertThat(millisUntil(losses::isEmpty)).isLessThan(1_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNodeThatIsCutOffInOneDirectionLosesContactAsSoon(boolean stillHears) {
+    formReady();
+    int follower = followerId();
+    List<Contact> losses = lossesOf(node(follower));
+    for (int peer = 1; peer <= 3; peer++) {
+      network.cutOneWay(stillHears ? follower : peer, stillHears ? peer : follower);
+    }
+
+    assertThat(millisUntil(() -> losses.contains(Contact.LOST))).isBetween(3_990L, 4_600L);
+  }
+
+  @Test
+  void aMinorityThatIncludesTheLeaderLosesContactAsSoon() {
+    form(5);
+    eventually(() -> running().allMatch(node -> node.status().isReady()));
+    List<Integer> minority = List.of(leader().id.value(), followerId());
+    List<List<Contact>> losses = minority.stream().map(id -> lossesOf(node(id))).toList();
+    IntStream.rangeClosed(1, 5)
+        .filter(other -> !minority.contains(other))
+        .forEach(other -> minority.forEach(id -> network.cut(id, other)));
+
+    assertThat(millisUntil(() -> losses.stream().noneMatch(List::isEmpty))).isLessThan(5_000);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
+  void aFollowerThatLagsKeepsContactUntilItIsCutOff(int voters) {
+    form(voters);
+    eventually(() -> running().allMatch(node -> node.status().isReady()));
+    KvNode follower = node(followerId());
+    List<Contact> losses = lossesOf(follower);
+    network.loses = (from, message) -> carriesEntries(message, follower.id);
+    await(leader().write("x=1"));
+
+    assertThat(millisUntil(() -> !losses.isEmpty())).isEqualTo(60_000);
+    assertThat(follower.status().isReady()).isFalse();
+
+    cutOff(follower);
+    assertThat(millisUntil(() -> losses.contains(Contact.LOST))).isLessThan(4_600);
+  }
+
+  @Test
+  void aLeaderWhoseDiskHangsKeepsContact() {
+    formReady();
+    KvNode former = leader();
+    List<Contact> losses = lossesOf(former);
+    hang(former.id.value());
+
+    assertThat(millisUntil(() -> !losses.isEmpty())).isEqualTo(60_000);
+    assertThat(former.status().isReady()).isFalse();
   }
 
   @Test

@@ -231,6 +231,12 @@ public final class GrpcTransport implements Transport, AutoCloseable {
     return known == null ? "not dialled" : known.link.state();
   }
 
+  @Override
+  public long pongAgeNanos(NodeId peer) {
+    OutboundLinks.Peer known = outbound.find(peer);
+    return known == null ? Long.MAX_VALUE : known.link.pongAgeNanos();
+  }
+
   /**
    * Why authentication cannot be enabled yet, or null if it can: every member must have reported
    * that it authenticates its peers. A sole member has none, and refuses new ones afterwards unless

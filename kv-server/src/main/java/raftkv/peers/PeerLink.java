@@ -65,6 +65,7 @@ final class PeerLink {
   /** The pings since the last pong. A peer repeats its pong while they wait behind other data. */
   private int pingsUnanswered;
 
+  private long pongNanos;
   private boolean closed;
   private Runnable onDrop = () -> {};
   private @Nullable ManagedChannel channel;
@@ -117,6 +118,11 @@ final class PeerLink {
 
   boolean isConnected() {
     return state.equals(Transport.CONNECTED);
+  }
+
+  /** See {@link Transport#pongAgeNanos}. The peer's Hello counts as its first pong. */
+  long pongAgeNanos() {
+    return isConnected() ? loop.nowNanos() - pongNanos : Long.MAX_VALUE;
   }
 
   /** The link's channel, for other calls to the same process; null if there is no link. */
@@ -263,6 +269,7 @@ final class PeerLink {
 
   private void onPong(Pong pong) {
     pingsUnanswered = 0;
+    pongNanos = loop.nowNanos();
     setRemote(remote == null ? null : remote.withIncarnation(pong.getIncarnation()));
   }
 
@@ -297,6 +304,7 @@ final class PeerLink {
     failures = 0;
     pingsSent = 0;
     pingsUnanswered = 0;
+    pongNanos = loop.nowNanos();
     LOG.info(
         "connected to node {} version={} connection={}", peer, theirs.getVersion(), linkNumber);
     setTimer(this::ping, limits.pingNanos());

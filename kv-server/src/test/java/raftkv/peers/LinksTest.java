@@ -54,6 +54,19 @@ class LinksTest {
   }
 
   @Test
+  void eachPongDatesTheLinkUntilItIsLost() throws Exception {
+    TestLink two = nodes.linked(RED);
+    long linkedNanos = System.nanoTime();
+
+    Hosts.until(() -> System.nanoTime() - linkedNanos > one.pongAgeNanos(2));
+    two.close();
+
+    assertThat(one.nextEvent()).isEqualTo("lost 2");
+    assertThat(one.nextEvent()).isEqualTo("lost 2");
+    assertThat(one.pongAgeNanos(2)).isEqualTo(Long.MAX_VALUE);
+  }
+
+  @Test
   void killedPeerIsReportedOncePerDirectionAndLinkedAgain() throws Exception {
     TestLink two = nodes.linked(RED);
     assertThat(two.nextEvent()).isEqualTo("established 1");

@@ -185,6 +185,10 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
     return onLoop(() -> transport.linkState(new NodeId(peer)));
   }
 
+  long pongAgeNanos(int peer) throws Exception {
+    return onLoop(() -> transport.pongAgeNanos(new NodeId(peer)));
+  }
+
   @Nullable String nextEvent() throws InterruptedException {
     return events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
   }

@@ -512,7 +512,7 @@ public final class RaftNode {
   }
 
   /** How long a leader waits for a majority that is connected, but does not answer or store. */
-  long quorumTimeoutNanos() {
+  public long quorumTimeoutNanos() {
     return Math.max(QUORUM_TIMEOUT_NANOS, patientTimeoutNanos());
   }
 

@@ -22,11 +22,11 @@ import raftkv.raft.NodeId;
 public interface Requests {
   /** Whether clients that require a leader should leave this node. */
   enum Contact {
-    /** The node serves, or may be about to. */
+    /** The node reaches a leader, or may be about to. It can be behind. */
     PRESENT,
     /** It has not served since its start, and hears no leader. */
     NEVER_MADE,
-    /** It has not served for longer than an election takes. */
+    /** It has been cut off for longer than an election takes. */
     LOST
   }
 

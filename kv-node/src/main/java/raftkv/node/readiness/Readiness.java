@@ -1,7 +1,5 @@
 package raftkv.node.readiness;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -11,6 +9,7 @@ import raftkv.node.contract.Requests.Contact;
 import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.DiskWatch;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
 import raftkv.ports.ClientListener;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateMachine;
@@ -27,22 +26,14 @@ import raftkv.raft.RaftMessage;
  * has not kept a write waiting for 3 s. It is <i>ready</i> if it serves, is not draining, and its
  * client port, if it has one, is open.
  *
- * <p>It has <i>lost contact</i> once its last such read began 4.5 s ago, or longer with election
- * timeouts above 2 s. That outlasts an election with a split vote, and lets the client port close
- * first. It also leaves a client 2 s to renew a lease of 10 s elsewhere. The time does not count
- * while the node hears heartbeats and either has never served or knows no ready voter: then it is
- * starting, or the whole cluster is slow. Owned by the loop.
+ * <p>Whether it is cut off is another question, which {@link ContactMonitor} answers. Owned by the
+ * loop.
  */
 public final class Readiness {
   /** Outlasts an election, so that none makes a node unready. */
   private static final long WINDOW_NANOS = 3_000_000_000L;
 
-  private static final long PROBE_NANOS = 500_000_000L;
-
-  /** A node that has heard no heartbeat for this many election timeouts is not in an election. */
-  private static final int CUT_OFF_TIMEOUTS = 2;
-
-  private static final long MIN_CUT_OFF_NANOS = 4_000_000_000L;
+  static final long PROBE_NANOS = 500_000_000L;
 
   /** How long a statement that a voter is ready counts, beyond the time until the next is due. */
   private static final long STATEMENT_NANOS = 1_000_000_000L;
@@ -51,6 +42,7 @@ public final class Readiness {
   private final StateMachine machine;
   private final ReadRouter reads;
   private final DiskWatch disk;
+  private final ContactMonitor contact;
   private final ReadyVoters voters = new ReadyVoters();
   private final PortRule rule = new PortRule();
   private @Nullable ClientListener port;
@@ -58,36 +50,32 @@ public final class Readiness {
   private long heartbeatNanos;
   private boolean hasServed;
 
-  /** From when a loss of contact is measured, by the clock that does not count pauses. */
-  private long contactNanos;
-
-  private Contact contact = Contact.PRESENT;
-  private final List<Consumer<Contact>> listeners = new ArrayList<>();
-
-  public Readiness(NodeContext context, StateMachine machine, ReadRouter reads, DiskWatch disk) {
+  public Readiness(NodeContext context, NodePorts ports, ReadRouter reads, DiskWatch disk) {
     this.context = context;
-    this.machine = machine;
+    this.machine = ports.machine();
     this.reads = reads;
     this.disk = disk;
+    this.contact = new ContactMonitor(context, ports.transport());
   }
 
   /** Called once, before the first turn. */
   public void start(@Nullable ClientListener listener) {
     port = listener;
     heartbeatNanos = context.now();
-    contactNanos = context.awakeNanos();
+    contact.record(context.awakeNanos());
     context.deadlines.at(context.now(), this::probe);
   }
 
   private void probe() {
     long untilNanos = context.now() + WINDOW_NANOS;
     long beganNanos = context.awakeNanos();
+    contact.sampleQuorum();
     reads.probe(
         untilNanos,
         outcome -> {
           if (outcome.isDone()) {
             servesUntilNanos = Math.max(servesUntilNanos, untilNanos);
-            contactNanos = Math.max(contactNanos, beganNanos);
+            contact.record(beganNanos);
             hasServed = true;
             context.lag.onCaughtUp();
           }
@@ -118,32 +106,13 @@ public final class Readiness {
 
   /** See {@link raftkv.node.contract.Requests#onContact}. */
   public void subscribe(Consumer<Contact> listener) {
-    listeners.add(listener);
-    listener.accept(contact);
+    contact.subscribe(listener);
   }
 
   /** Called once a turn. */
   public void check() {
     checkPort();
-    checkContact();
-  }
-
-  private void checkContact() {
-    // A node that is not a member refuses all calls itself, and a single node has no peer to lose.
-    if (context.state.refusal() != null || (context.raft.isLeader() && context.peers().isEmpty())) {
-      contactNanos = context.awakeNanos();
-    }
-    long limitNanos = Math.max(MIN_CUT_OFF_NANOS, cutOffNanos()) + PROBE_NANOS;
-    Contact missing = hasServed ? Contact.LOST : Contact.NEVER_MADE;
-    Contact now = context.awakeNanos() - contactNanos < limitNanos ? Contact.PRESENT : missing;
-    if (now != contact) {
-      contact = now;
-      listeners.forEach(listener -> listener.accept(now));
-    }
-  }
-
-  private long cutOffNanos() {
-    return CUT_OFF_TIMEOUTS * context.raft.longestTimeoutNanos();
+    contact.check(hasServed);
   }
 
   private void checkPort() {
@@ -167,7 +136,7 @@ public final class Readiness {
     long silentNanos = context.now() - heartbeatNanos;
     return voters.anyBut(context.self(), context.now())
         || context.state.refusal() != null
-        || (listener.shedsWithoutLeader() && silentNanos > cutOffNanos());
+        || (listener.shedsWithoutLeader() && silentNanos > contact.cutOffNanos());
   }
 
   /** Adds this node's statement to a message. A leader also speaks for the voters that it hears. */
@@ -190,12 +159,17 @@ public final class Readiness {
       heartbeatNanos = now;
       voters.heard(peer, message.isVoterReady(), now + STATEMENT_NANOS);
       if (!hasServed || !voters.anyBut(context.self(), now)) {
-        contactNanos = context.awakeNanos();
+        contact.record(context.awakeNanos());
       }
     } else if (message.envelope().message() instanceof RaftMessage.PreVoteReply) {
       long nextPreVoteNanos = now + context.raft.longestTimeoutNanos();
       voters.heard(peer, message.isVoterReady(), nextPreVoteNanos + STATEMENT_NANOS);
     }
+  }
+
+  /** Called for an append from this node's leader, or a part of one. */
+  public void onLeaderHeard(NodeId leader) {
+    contact.onLeaderHeard(leader);
   }
 
   /** Such a reply is all that a node hears if only its link to the leader is cut. */

@@ -317,6 +317,12 @@ final class SimTransport implements Transport {
     return network.linkState(self, peer);
   }
 
+  @Override
+  public long pongAgeNanos(NodeId peer) {
+    boolean passes = network.passes(self.value(), peer.value());
+    return passes && network.isUp(self, peer) ? 0 : Long.MAX_VALUE;
+  }
+
   /** A forwarded write that has no answer yet. */
   private final class Call {
     final NodeId to;
