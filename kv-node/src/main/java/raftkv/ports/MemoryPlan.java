@@ -124,8 +124,8 @@ public final class MemoryPlan {
   }
 
   /**
-   * Writes that wait for their turn. They share the heap of the held writes, of which the nodes'
-   * write windows admit only a few megabytes.
+   * Writes that wait for the write window. They share the heap of the held writes, of which the
+   * nodes' write windows admit only a few megabytes.
    */
   public static long queuedWrites(long heapBytes) {
     return Math.min(48L << 20, heldWrites(heapBytes));
@@ -141,7 +141,7 @@ public final class MemoryPlan {
     return directBytes / 4;
   }
 
-  /** Received data that waits for its connection's turn, before gRPC has seen it. */
+  /** Received data that waits for CPU time, before gRPC has seen it. */
   public static long queuedData(long directBytes) {
     return directBytes / 16;
   }

@@ -45,7 +45,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
   /** The durations of all calls except streams and lock waits. */
   public final DurationHistogram latencies = new DurationHistogram();
 
-  /** How long their requests have waited for their connection's turn. */
+  /** How long their requests have waited to be parsed. */
   public final DurationHistogram queueWaits = new DurationHistogram();
 
   /** The messages of these calls. */

@@ -87,7 +87,7 @@ final class HandshakeQueue {
       return;
     }
     CountDownLatch served = new CountDownLatch(1);
-    ClientLane.afterQuietTurns(connection, served::countDown);
+    ClientLane.afterQuietClients(connection, served::countDown);
     try {
       boolean unused = served.await(maxNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException stopping) {

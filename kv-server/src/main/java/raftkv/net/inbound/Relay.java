@@ -26,9 +26,9 @@ import raftkv.raft.Check;
  *               &lt;--responses, status, demand, reset-------
  * </pre>
  *
- * <p>Tasks cross in batches, with one wake-up each, and keep their order. An I/O thread gives its
- * connections no turns while the loop is behind, so further requests wait in its {@link
- * ClientLane}. What the loop sends is bounded by the open calls and the outbound budget.
+ * <p>Tasks cross in batches, with one wake-up each, and keep their order. An I/O thread parses no
+ * requests while the loop is behind, so further requests wait in its {@link ClientLane}. What the
+ * loop sends is bounded by the open calls and the outbound budget.
  */
 public final class Relay {
   /** What an event counts besides the bytes of its request. */
@@ -44,8 +44,8 @@ public final class Relay {
   private static final int MAX_PENDING_BYTES = 8 * BATCH_BYTES;
 
   /**
-   * A loop that is short of CPU needs seconds for that, and nothing is shed or takes turns here. So
-   * once a batch has waited this long, its thread may have only about 20 calls pending.
+   * A loop that is short of CPU needs seconds for that, and this queue neither sheds nor is fair.
+   * So once a batch has waited this long, its thread may have only about 20 calls pending.
    */
   private static final long LATE_NANOS = 20_000_000;
 
@@ -126,7 +126,7 @@ public final class Relay {
       this.resume = () -> io.later(own::wake);
       this.toLoop = new Batch(io, this::handToLoop);
       this.toIo = new Batch(loop, (tasks, bytes) -> io.later(() -> runAll(tasks)));
-      io.later(() -> own.holdTurnsWhile(this::isLoopBehind));
+      io.later(() -> own.holdWhile(this::isLoopBehind));
     }
 
     private boolean isLoopBehind() {

@@ -22,13 +22,16 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Real sockets on a lane in virtual time. Handling a byte takes a microsecond. */
 @Timeout(60)
@@ -42,12 +45,13 @@ class ReceiveQueueTest {
   private ClientLane lane;
   private ServerSocketChannel listener;
   private boolean isHeld = true;
+  private long pausedNanos;
 
   @BeforeEach
   void open() throws IOException {
     thread = new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
-    lane = new ClientLane(thread, BUDGET, clock::nanoTime);
-    lane.holdTurnsWhile(() -> isHeld);
+    lane = new ClientLane(thread, BUDGET, () -> clock.nanoTime() - pausedNanos);
+    lane.holdWhile(() -> isHeld);
     listener = ServerSocketChannel.open();
     listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
   }
@@ -72,7 +76,7 @@ class ReceiveQueueTest {
     clock.advance(1, SECONDS);
     assertThat(ClientLane.isWaiting(client.channel)).isTrue();
 
-    giveTurns();
+    release();
 
     assertThat(client.waitsMillis).containsExactly(4_000L, 1_000L);
     assertThat(ClientLane.isWaiting(client.channel)).isFalse();
@@ -87,7 +91,7 @@ class ReceiveQueueTest {
     new Client().sendAndAwaitRead(100);
     assertThat(flood.readBytes).isLessThanOrEqualTo(BUDGET / 2 + READ_BYTES);
 
-    giveTurns();
+    release();
     runUntil(() -> flood.handledBytes == 10 * BUDGET);
     assertThat(flood.channel.config().isAutoRead()).isTrue();
   }
@@ -103,7 +107,7 @@ class ReceiveQueueTest {
 
     read.forEach(each -> Dismissal.cutOff(each.channel));
     runUntil(() -> clients.stream().filter(each -> each.readBytes > 0).count() > read.size());
-    giveTurns();
+    release();
 
     runUntil(
         () -> clients.stream().allMatch(it -> read.contains(it) || it.handledBytes == READ_BYTES));
@@ -117,18 +121,18 @@ class ReceiveQueueTest {
     busy.sendAndAwaitRead(BUDGET / 4);
     quiet.sendAndAwaitRead(1);
 
-    giveTurns();
+    release();
 
     assertThat(quiet.waitsMillis).singleElement().matches(millis -> millis <= 8);
     assertThat(busy.handledBytes).isEqualTo(BUDGET / 4);
   }
 
   @Test
-  void anEstablishedClientOvertakesTheFirstTurnsOfAHerd() throws IOException {
+  void anEstablishedClientOvertakesTheFirstQuantaOfAHerd() throws IOException {
     Client old = new Client();
-    for (int turn = 0; turn < 2; turn++) {
+    for (int i = 0; i < 2; i++) {
       old.sendAndAwaitRead(1);
-      giveTurns();
+      release();
     }
     isHeld = true;
     for (int i = 0; i < 7; i++) {
@@ -136,23 +140,46 @@ class ReceiveQueueTest {
     }
     old.sendAndAwaitRead(1);
 
-    giveTurns();
+    release();
 
     assertThat(old.waitsMillis).last().matches(millis -> millis <= 1);
   }
 
   @Test
-  void aBacklogOfRefusedCallsIsClearedSoonerThanOneOfServedCalls() throws IOException {
-    Client served = new Client();
-    Client refused = new Client();
-    refused.isRefused = true;
-    served.sendAndAwaitRead(BUDGET / 4);
-    refused.sendAndAwaitRead(BUDGET / 4);
+  void busyConnectionsAlternateByWholeQuantaHoweverSlowTheyAre() throws IOException {
+    Client first = new Client();
+    Client second = new Client();
+    first.sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES + 2_000);
+    second.sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES);
 
-    giveTurns();
+    release();
 
-    assertThat(Collections.max(refused.waitsMillis))
-        .isLessThan(Collections.max(served.waitsMillis) - 5);
+    assertThat(first.waitsMillis).containsExactly(0L, 4L, 16L);
+    assertThat(second.waitsMillis).containsExactly(8L, 12L);
+  }
+
+  @Test
+  void aConnectionThatGetsBusyWhileItWaitsDoesNotDelayTheQuietOnes() throws IOException {
+    List<Client> busy = List.of(new Client(), new Client());
+    for (Client client : busy) {
+      client.sendAndAwaitRead(1);
+      client.sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES);
+    }
+    Client quiet = new Client();
+    quiet.sendAndAwaitRead(1);
+
+    release();
+
+    assertThat(quiet.waitsMillis).singleElement().matches(millis -> millis <= 8);
+  }
+
+  @Test
+  void smallReadsAreNotChargedForTheirLargeBuffers() throws IOException {
+    Client client = new Client();
+    for (int i = 0; i < BUDGET / READ_BYTES; i++) {
+      client.sendAndAwaitRead(1);
+      assertThat(client.channel.config().isAutoRead()).isTrue();
+    }
   }
 
   @Test
@@ -188,17 +215,53 @@ class ReceiveQueueTest {
     }
   }
 
-  @Test
-  void turnsShrinkInACrowd() {
-    assertThat(lane.turnNanos()).isEqualTo(MILLISECONDS.toNanos(2));
-    for (int i = 0; i < 600; i++) {
-      lane.busy.add(() -> {});
+  /** As under a CPU quota, each millisecond of work is followed by a pause. */
+  @ParameterizedTest
+  @CsvSource({"0, 2", "30, 30", "50, 50", "500, 50"})
+  void aSliceGetsTheCpuTimeThatTheNodeHasTaken(int nodeMillis, int sliceMillis) {
+    AtomicInteger served = new AtomicInteger();
+    List<Integer> servedBeforeTurns = new ArrayList<>();
+    AtomicBoolean isTurnDue = new AtomicBoolean();
+    Runnable turn =
+        () -> {
+          isTurnDue.set(false);
+          servedBeforeTurns.add(served.get());
+          clock.advance(nodeMillis, MILLISECONDS);
+        };
+    for (int i = 0; i < 200; i++) {
+      lane.execute(
+          () -> {
+            clock.advance(5, MILLISECONDS);
+            pausedNanos += MILLISECONDS.toNanos(4);
+            served.incrementAndGet();
+            if (!isTurnDue.getAndSet(true)) {
+              thread.execute(turn);
+            }
+          });
     }
 
-    assertThat(600 * lane.turnNanos()).isLessThan(MILLISECONDS.toNanos(50));
+    runUntil(() -> served.get() == 200);
+
+    assertThat(servedBeforeTurns).startsWith(2, 2 + sliceMillis, 2 + 2 * sliceMillis);
   }
 
-  private void giveTurns() {
+  @Test
+  void theMessagesOfATurnAreSentBeforeTheNextSlice() {
+    List<String> order = new ArrayList<>();
+    Runnable turn = () -> thread.execute(() -> order.add("messages"));
+    lane.execute(
+        () -> {
+          clock.advance(2, MILLISECONDS);
+          thread.execute(turn);
+        });
+    lane.execute(() -> order.add("next slice"));
+
+    runUntil(() -> order.size() == 2);
+
+    assertThat(order).containsExactly("messages", "next slice");
+  }
+
+  private void release() {
     isHeld = false;
     lane.wake();
     thread.runNow();
@@ -217,7 +280,6 @@ class ReceiveQueueTest {
     final SocketChannel socket = SocketChannel.open(listener.getLocalAddress());
     final Channel channel = new NioSocketChannel(listener.accept());
     final List<Long> waitsMillis = new ArrayList<>();
-    boolean isRefused;
     int readBytes;
     int handledBytes;
     private int sentBytes;
@@ -261,9 +323,6 @@ class ReceiveQueueTest {
       ByteBuf bytes = (ByteBuf) message;
       waitsMillis.add((clock.nanoTime() - ConnectionLoop.arrivalNanos(channel)) / 1_000_000);
       clock.advance(bytes.readableBytes(), MICROSECONDS);
-      if (isRefused) {
-        ConnectionLoop.onRefusal(channel);
-      }
       while (bytes.isReadable() && bytes.readByte() == (byte) (handledBytes % 251)) {
         handledBytes++;
       }
