@@ -19,6 +19,9 @@ public record Refusal(
       "remove other files from the volumes, enlarge them, or delete keys";
 
   private static final Refusal SHED = overloaded("time in the node's queue");
+  private static final Refusal TIMED_OUT =
+      notApplied(Reason.NOT_READY, "request timed out: the cluster is busy, or this node is behind")
+          .with("waits_for", "earlier requests");
 
   /**
    * Whether a write took effect. Considers all copies of the write that the answering node has
@@ -149,6 +152,19 @@ public record Refusal(
   public static Refusal noLeader() {
     return notApplied(
         Reason.NO_LEADER, "timed out waiting for a leader: check that a quorum is up");
+  }
+
+  /**
+   * The deadline passed although the node has a leader. The reason is one for which the clients of
+   * all releases try another node.
+   */
+  public static Refusal timedOut() {
+    return TIMED_OUT;
+  }
+
+  /** Whether this is {@link #timedOut}, with any outcome. */
+  public boolean isTimeout() {
+    return reason == Reason.NOT_READY && details.equals(TIMED_OUT.details);
   }
 
   /** The node is forming a cluster, recovering, a learner or stopping, and it reached no leader. */

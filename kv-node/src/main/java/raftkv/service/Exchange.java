@@ -111,10 +111,11 @@ final class Exchange<A> extends Measurement {
 
   /** Refuses a read that the node sheds, and then returns false. */
   boolean admitRead() {
-    if (responder.isShed()) {
+    boolean isAdmitted = responder.admit();
+    if (!isAdmitted) {
       run(() -> refuse(Refusal.shed()));
     }
-    return !responder.isShed();
+    return isAdmitted;
   }
 
   /** Whether the caller qualifies in the present state. Otherwise the request is refused. */

@@ -38,7 +38,7 @@ record PendingWrite<A>(
 
   /** Starts the write. The command saves decoding it, and is not retained. */
   void start(KvCommand command, WriteWindow window) {
-    if (exchange.responder.isShed()) {
+    if (!exchange.responder.admit()) {
       turnAway(Refusal.shed());
       return;
     }

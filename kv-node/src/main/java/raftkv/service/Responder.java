@@ -48,11 +48,11 @@ public interface Responder<A> extends Requester {
   }
 
   /**
-   * Whether it has waited too long on an overloaded node. A read or write is then refused, but a
-   * lease is still renewed (ADR 132).
+   * Decides whether a read or write is served, or shed because it has waited too long (ADR 132). An
+   * expired one makes the node shed others. A lease renewal does not ask.
    */
-  default boolean isShed() {
-    return false;
+  default boolean admit() {
+    return true;
   }
 
   /**

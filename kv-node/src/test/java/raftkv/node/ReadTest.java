@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -23,9 +24,21 @@ class ReadTest {
     KvNode leader = cluster.leaderNow();
     cluster.network.loses = (from, message) -> !from.equals(leader.id);
 
-    ReadOf read = leader.read("x", new Linearizable(), 200);
+    ReadOf read = leader.read("x", new Linearizable(), 1_000);
 
     assertThat(cluster.await(read)).isEqualTo(Outcome.refused(Refusal.noLeader()));
+  }
+
+  @Test
+  void aDeadlineThatIsShorterThanARoundIsNotBlamedOnTheLeader() {
+    FixedCluster cluster = FixedCluster.formed(3, 41);
+    cluster.network.latencyNanos = 20 * MILLI;
+
+    for (KvNode node : List.of(cluster.leaderNow(), cluster.otherThan(cluster.leaderNow()))) {
+      ReadOf read = node.read("x", new Linearizable(), 10);
+
+      assertThat(cluster.await(read)).isEqualTo(Outcome.refused(Refusal.timedOut()));
+    }
   }
 
   /** A follower asks for a read index, and waits until it is applied. */

@@ -347,7 +347,7 @@ class WriteFateTest {
     }
 
     for (Answer<Outcome<Written>> answer : answers) {
-      assertThat(cluster.await(answer)).isEqualTo(Outcome.refused(Refusal.noLeader()));
+      assertThat(cluster.await(answer)).isEqualTo(Outcome.refused(Refusal.timedOut()));
     }
   }
 

@@ -150,7 +150,7 @@ public abstract class Call<T> implements Responder<T> {
     private final int requestBytes;
     private final StreamObserver<T> observer;
     private final ToLongFunction<T> size;
-    private @Nullable Boolean isShed;
+    private @Nullable Boolean isAdmitted;
     private boolean responded;
 
     Unary(
@@ -174,11 +174,11 @@ public abstract class Call<T> implements Responder<T> {
 
     /** Decided at the first read or write, so a status call cannot prolong the shedding. */
     @Override
-    public boolean isShed() {
-      if (isShed == null) {
-        isShed = !guarded.admitRequest();
+    public boolean admit() {
+      if (isAdmitted == null) {
+        isAdmitted = guarded.admitRequest();
       }
-      return isShed;
+      return isAdmitted;
     }
 
     @Override

@@ -23,9 +23,6 @@ import raftkv.raft.Check;
 public final class Errors {
   private static final long PAUSE_NANOS = 100_000_000L;
 
-  /** A shed call has used half of its time. An earlier retry would mostly add to the overload. */
-  private static final long SHED_PAUSE_NANOS = 5_000_000_000L;
-
   private final Endpoints endpoints;
   private final long electionNanos;
   private final RefusalLog log;
@@ -169,7 +166,7 @@ public final class Errors {
     return switch (refusal.reason().retry()) {
       case AT_ONCE -> status.retryAfter(0);
       case AFTER_ELECTION -> status.retryAfter(electionNanos);
-      case AFTER_PAUSE -> status.pushback(refusal.isShed() ? SHED_PAUSE_NANOS : PAUSE_NANOS);
+      case AFTER_PAUSE -> status.pushback(PAUSE_NANOS);
       case UNSAID -> status;
     };
   }

@@ -61,8 +61,8 @@ public final class LeaderGuard implements ServerInterceptor {
   }
 
   /**
-   * Creates a guard that follows the node. A port that sheds closes instead, because Go's client
-   * resumes a watch whose connection closes.
+   * Creates a guard that follows the node. With {@code --shed-without-leader} the port closes
+   * instead, because Go's client resumes a watch whose connection closes.
    */
   public static LeaderGuard of(ApiServer.Node node, Wording wording) {
     LeaderGuard guard = new LeaderGuard(node.loop(), wording);

@@ -13,7 +13,8 @@ import raftkv.proto.etcd.KVGrpc;
  *           &lt;------no refusal for a second-------            spent half of its time there
  * </pre>
  *
- * <p>So a burst that finishes in time sees no refusal. Thread-safe.
+ * <p>So a burst that finishes in time sees no refusal. An expired call only shows that the queue is
+ * too long for its own timeout, so calls with a longer one are still served. Thread-safe.
  */
 public final class Shedding {
   /** A shorter wait is no overload, however short the call's deadline is. */
@@ -22,7 +23,10 @@ public final class Shedding {
   static final long CALM_NANOS = 1_000_000_000;
 
   private final LongSupplier clock;
-  private volatile long endNanos;
+  private long endNanos;
+
+  /** The longest timeout that has expired in this overload. */
+  private long expiredTimeoutNanos;
 
   Shedding(LongSupplier clock) {
     this.clock = clock;
@@ -41,11 +45,21 @@ public final class Shedding {
 
   /** Takes note of a call with a deadline that leaves the queue. Returns whether it is served. */
   public boolean admit(long queuedNanos, long remainingNanos) {
-    if (queuedNanos < MIN_QUEUED_NANOS || queuedNanos < remainingNanos) {
-      return true;
-    }
+    return queuedNanos < MIN_QUEUED_NANOS
+        || queuedNanos < remainingNanos
+        || admitLate(queuedNanos + remainingNanos, remainingNanos <= 0);
+  }
+
+  private synchronized boolean admitLate(long timeoutNanos, boolean hasExpired) {
     long now = clock.getAsLong();
-    if (remainingNanos > 0 && now - endNanos >= 0) {
+    if (now - endNanos >= 0) {
+      expiredTimeoutNanos = 0;
+    }
+    if (hasExpired) {
+      expiredTimeoutNanos = Math.max(expiredTimeoutNanos, timeoutNanos);
+    }
+    // Clients send what is left of a timeout, so equal ones arrive with slightly different values.
+    if (timeoutNanos > expiredTimeoutNanos + expiredTimeoutNanos / 4) {
       return true;
     }
     endNanos = now + CALM_NANOS;

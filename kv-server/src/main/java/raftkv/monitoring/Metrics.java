@@ -67,7 +67,7 @@ public record Metrics(
     HealthMetrics.addTo(text, health.get());
     text.gauge(
             "raftkv_client_port_closed",
-            "1 while --client-port accepts no connections: before the node is first ready, and while it sheds its clients. 0 without that option.")
+            "1 while --client-port accepts no connections: before the node is first ready, and while it sends its clients to other nodes. 0 without that option.")
         .value(isClientPortClosed.getAsBoolean());
     text.histogram(
             "raftkv_disk_force_seconds",

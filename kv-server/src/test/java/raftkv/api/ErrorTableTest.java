@@ -57,6 +57,8 @@ class ErrorTableTest {
     return Stream.of(
         row(Outcome.refused(Refusal.notLeader()), Code.UNAVAILABLE, "NOT_LEADER", 0),
         row(Outcome.refused(Refusal.noLeader()), Code.UNAVAILABLE, "NO_LEADER", 300),
+        row(Outcome.refused(Refusal.timedOut()), Code.UNAVAILABLE, "NOT_READY", 300),
+        row(Outcome.refused(Refusal.shed()), Code.UNAVAILABLE, "OVERLOADED", 100),
         row(Outcome.refused(Refusal.dropped()), Code.UNAVAILABLE, "PROPOSAL_DROPPED", -1),
         row(Outcome.refused(Refusal.notReady("forming")), Code.UNAVAILABLE, "NOT_READY", 300),
         row(Outcome.refused(Refusal.overloaded("queue")), Code.UNAVAILABLE, "OVERLOADED", 100),

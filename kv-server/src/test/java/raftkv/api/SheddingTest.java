@@ -5,14 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Calls with a deadline of a second. */
+/** Calls with a deadline of a second, unless a test names another. */
 class SheddingTest {
   private long nowNanos = Long.MAX_VALUE - MILLISECONDS.toNanos(500);
   private final Shedding shedding = new Shedding(() -> nowNanos);
 
   private boolean servesAfter(long queuedMillis) {
+    return servesAfter(queuedMillis, 1_000);
+  }
+
+  private boolean servesAfter(long queuedMillis, long timeoutMillis) {
     return shedding.admit(
-        MILLISECONDS.toNanos(queuedMillis), MILLISECONDS.toNanos(1_000 - queuedMillis));
+        MILLISECONDS.toNanos(queuedMillis), MILLISECONDS.toNanos(timeoutMillis - queuedMillis));
   }
 
   @Test
@@ -47,5 +51,26 @@ class SheddingTest {
     assertThat(shedding.admit(Shedding.MIN_QUEUED_NANOS - 1, -1)).isTrue();
 
     assertThat(servesAfter(900)).isTrue();
+  }
+
+  @Test
+  void aShortDeadlineGetsNoCallWithALongerOneRefused() {
+    assertThat(servesAfter(5_200)).isFalse();
+
+    assertThat(servesAfter(5_200, 10_000)).isTrue();
+    assertThat(servesAfter(1_000, 1_251)).isTrue();
+    assertThat(servesAfter(1_000, 1_250)).isFalse();
+  }
+
+  @Test
+  void theLongestExpiredTimeoutCountsUntilItsOverloadEnds() {
+    servesAfter(10_000, 10_000);
+    servesAfter(1_000);
+    assertThat(servesAfter(5_200, 10_000)).isFalse();
+
+    nowNanos += Shedding.CALM_NANOS;
+    servesAfter(1_000);
+
+    assertThat(servesAfter(5_200, 10_000)).isTrue();
   }
 }

@@ -85,7 +85,7 @@ public final class LeaseRouter {
     if (closed != null) {
       refuse(call, closed);
     } else if (context.now() >= call.request.deadlineNanos()) {
-      refuse(call, Refusal.noLeader());
+      refuse(call, context.lateRefusal());
     } else if (clock != null && clock.isRunning()) {
       serve(call, clock);
     } else {

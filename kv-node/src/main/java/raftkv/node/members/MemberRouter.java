@@ -225,7 +225,7 @@ final class MemberRouter {
 
   private void onDeadline(MemberCall call) {
     Refusal obstacle = call.obstacle != null ? call.obstacle : context.state.refusal(Use.MEMBERS);
-    Refusal refusal = obstacle != null ? obstacle : Refusal.noLeader();
+    Refusal refusal = obstacle != null ? obstacle : context.lateRefusal();
     refuse(call, call.interrupted(Cause.DEADLINE, refusal));
   }
 

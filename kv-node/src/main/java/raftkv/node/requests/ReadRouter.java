@@ -283,7 +283,7 @@ public final class ReadRouter {
       return obstacle;
     }
     if (stale == null) {
-      return Refusal.noLeader();
+      return context.lateRefusal();
     }
     return (context.state.awaitsReadIndex() ? NodeState.PARTIAL : NodeState.CATCHING_UP).refusal();
   }
@@ -301,9 +301,13 @@ public final class ReadRouter {
     if (machine.appliedIndex() < context.state.replayTarget()) {
       return Outcome.refused(NodeState.REPLAYING.refusal());
     }
-    return stale == null
-        ? Outcome.refused(Refusal.notReady("recovering: applying committed entries"))
-        : Outcome.refused(Refusal.futureIndex(awaited, machine.appliedIndex()));
+    if (stale != null) {
+      return Outcome.refused(Refusal.futureIndex(awaited, machine.appliedIndex()));
+    }
+    return Outcome.refused(
+        context.lag.isCatchingUpAfterStart()
+            ? Refusal.notReady("recovering: applying committed entries")
+            : context.lateRefusal());
   }
 
   /** Refuses all waiting reads because the replica differs, as soon as this may be reported. */

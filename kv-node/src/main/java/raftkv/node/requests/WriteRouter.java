@@ -32,37 +32,9 @@ import raftkv.raft.RaftConfig;
  * LeaderWrites} proposes it if this node leads; otherwise {@link Forwarding} sends it on. Waits
  * during elections until the deadline. Answers each write exactly once. Owned by the loop.
  *
- * <p>A write can wait in seven places, listed in the order of its path. Each guards another
- * resource. The last three belong to this class, where at most 16,384 requests may be open.
- *
- * <pre>
- *   where and who       for what           bound              ends when         refusal
- * 1 InboundBudget       memory to receive  1/32 of the heap,  an earlier large  none: flow control.
- *   requests above      the request        at most 16 MiB     call ends         A stalled upload is
- *   32 KiB                                                                      dropped
- * 2 OutboundBudget      memory for its     32 MiB of waiting  clients read      "requests waiting
- *   writes that will    response           requests, 8 MiB    responses, or     for a large
- *   return values                          per connection     stall for 30 s    response"
- * 3 WriteWindow         less cost in       1/16 of the heap,  earlier writes    "writes waiting for
- *   all but light       flight from this   at most 48 MiB     are decided       their turn"
- *   writes              node
- * 4 Inbox               the next turn      8,192 requests,    a turn takes it   "queued requests"
- *   every write                            32 MiB
- * 5 WaitingWrites       a leader that      32 MiB, shared     a leader is       "bytes of writes
- *   on any node         takes writes       with 6             known; retried    waiting for a
- *                                                             every 20 ms       leader"; NO_LEADER
- *                                                                               at the deadline
- * 6 WaitingWrites       one of the slots   as 5               the leader        as 5; "writes in
- *   on a follower       to the leader:                        answers an        flight to the
- *                       2,048, or 16 MiB                      earlier write     leader" when late
- * 7 HeldWrites          disk, apply,       8,192 writes;      the leader has    names the backlog;
- *   on the leader       values, members    1/16 of the heap,  caught up, or     DISK_FULL if that
- *                       or a checkpoint    at most 32 MiB     no longer leads   is a full disk
- * </pre>
- *
- * <p>A quoted refusal is OVERLOADED, with that text as its limit. The write's deadline ends the
- * waits 3, 5, 6 and 7 at once, and is checked after 2. A forwarded write passes 4 and 7 on the
- * leader. A write whose caller has gone is dropped instead of being proposed or forwarded (ADR 86).
+ * <p>Here a write waits in {@link WaitingWrites} or {@link HeldWrites}; docs/internals/budgets.md
+ * has its whole path. A write whose caller has gone is dropped instead of being proposed or
+ * forwarded (ADR 86).
  */
 public final class WriteRouter {
   static final Refusal STOPPING = Refusal.notReady("stopping");
@@ -315,7 +287,7 @@ public final class WriteRouter {
     } else if (call.postponed != null && context.raft.isLeader()) {
       finish(call, call.postponed.refusal());
     } else {
-      finish(call, Refusal.noLeader());
+      finish(call, context.lateRefusal());
     }
   }
 

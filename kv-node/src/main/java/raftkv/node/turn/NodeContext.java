@@ -3,6 +3,7 @@ package raftkv.node.turn;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.ports.Fence;
 import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
@@ -151,5 +152,10 @@ public final class NodeContext {
     return view.leader() != null
         && view.leaderContactNanos() >= 0
         && age <= 2 * view.longestTimeoutNanos();
+  }
+
+  /** The refusal of a request whose deadline has passed while it waited for the leader. */
+  public Refusal lateRefusal() {
+    return hasLeaderContact() ? Refusal.timedOut() : Refusal.noLeader();
   }
 }

@@ -174,8 +174,7 @@ class ReadRouterTest {
     }
 
     assertThat(read.isThere()).isTrue();
-    assertThat(read.get())
-        .isEqualTo(Outcome.refused(Refusal.notReady("recovering: applying committed entries")));
+    assertThat(read.get()).isEqualTo(Outcome.refused(Refusal.timedOut()));
     assertThat(context.requestLimit.used()).isZero();
   }
 

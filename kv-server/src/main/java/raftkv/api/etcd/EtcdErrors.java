@@ -101,7 +101,7 @@ enum EtcdErrors {
   // Kept whole: one table, in which a missing reason fails to compile.
   static StatusRuntimeException of(Refusal refusal) {
     return switch (refusal.reason()) {
-      case NOT_READY -> ofUnreadyNode(refusal);
+      case NOT_READY -> refusal.isTimeout() ? TIMED_OUT.status(refusal) : ofUnreadyNode(refusal);
       case NOT_LEADER, NO_LEADER, NO_TARGET, TRANSFER_FAILED, TOO_STALE ->
           NO_LEADER.status(refusal);
       case OVERLOADED, LEASE_FULL -> TOO_MANY_REQUESTS.status(refusal);

@@ -267,8 +267,8 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     }
 
     @Override
-    public boolean isShed() {
-      return isShed;
+    public boolean admit() {
+      return !isShed;
     }
 
     @Override

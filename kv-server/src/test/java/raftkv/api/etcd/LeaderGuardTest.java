@@ -88,6 +88,12 @@ class LeaderGuardTest {
   }
 
   @Test
+  void aLateCallOnAHealthyNodeIsReportedAsATimeout() {
+    assertThat(EtcdErrors.of(Refusal.timedOut()))
+        .hasMessage("UNAVAILABLE: etcdserver: request timed out");
+  }
+
+  @Test
   void aFailureOfOneCallIsNotReportedAsNoLeader() {
     assertThat(EtcdErrors.of(Refusal.notReady("the client has stopped reading the backup")))
         .hasMessageContainingAll("UNAVAILABLE", "the client has stopped reading the backup");
