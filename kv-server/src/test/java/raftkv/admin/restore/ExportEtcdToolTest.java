@@ -130,7 +130,8 @@ final class ExportEtcdToolTest extends ArchiveFixture {
         "49de96e2",
         "0de3e13f",
         "705b1190",
-        "b82c7787"
+        "b82c7787",
+        "a2f2f1a9"
       })
   void aDirectoryOfAnyReleaseIsExportedWithItsLastWrite(String release) throws IOException {
     Path node = Files.createDirectory(temporary.resolve("node"));

@@ -63,6 +63,10 @@ import raftkv.state.store.EntrySource;
  * index 3000000067. Then the level rose to 6, a new client id wrote with a session start, another
  * was refused for lack of one, a large value was put, and a key got a TTL. One put follows the
  * backup and the last snapshot.
+ *
+ * <p>Those of a2f2f1a9 are of a new node at level 7, which keeps four sessions. The archive's base
+ * is of index 3. Then the client ids old-1 to old-6 wrote, the evicted ones were forgotten, kv-cli
+ * put a large value, and new-1 to new-6 wrote. One put follows the backup and the last snapshot.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -77,7 +81,8 @@ class ReleasedDataTest {
     "49de96e2.zip, applied=78 keys=6 sessions=5 hash=0b05fc93dfce729a699172bae11eef62",
     "0de3e13f.zip, applied=1000000067 keys=206 sessions=6 hash=61eb2f6aa209c2fb0c0d3856d6f386a3",
     "705b1190.zip, applied=2000000069 keys=207 sessions=4 hash=f842e1f3f6dbf2f545532837dd024748",
-    "b82c7787.zip, applied=3000000079 keys=209 sessions=4 hash=8f2c244aaa423d9bdd24ef9cc3388fa8"
+    "b82c7787.zip, applied=3000000079 keys=209 sessions=4 hash=8f2c244aaa423d9bdd24ef9cc3388fa8",
+    "a2f2f1a9.zip, applied=18 keys=13 sessions=4 hash=d8ef09985bee088f78718550885d1d9c"
   })
   void isWhole(String archive, String state) throws IOException {
     unpack(archive, directory);
@@ -255,6 +260,25 @@ class ReleasedDataTest {
         .contains("index 3000000079: 208 keys, hash 9ca9130482a93af81134c82a3f1a123c")
         .contains("cluster f9ace623bc522203301e354882e0e743");
     assertThat(state(false, note -> {}).level()).isEqualTo(6);
+  }
+
+  @Test
+  void backupOfLevel7RestoresAtThatLevel() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/a2f2f1a9.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("index 18: 13 keys, hash 1c52116d895f49e94183a9939cb0146d")
+        .contains("cluster 40550da3b4f923d2f85c27bb952c77d3");
+    assertThat(state(false, note -> {}).level()).isEqualTo(7);
+  }
+
+  @Test
+  void archiveReplaysTheEvictionsOfLevel7(@TempDir Path archive) throws IOException {
+    unpack("a2f2f1a9-archive.zip", archive);
+
+    assertThat(restore(archive))
+        .contains("index 19: 14 keys, hash 52f5bbc8f93380fc627e963d0c0377ca")
+        .contains("cluster 8edbf1ccd51e0b8395c9db6f9c29c1d3");
   }
 
   private void assertRestoredAtLevel4() throws IOException {
