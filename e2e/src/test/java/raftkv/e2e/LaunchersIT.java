@@ -245,7 +245,6 @@ class LaunchersIT {
 
   /** Packages give every version's jar the same time stamp, and Java compares no more than that. */
   @Test
-  @DisabledOnOs(value = OS.MAC, disabledReason = "macOS may lack md5sum")
   void cacheIsUsedOnlyByANodeAndOnlyWithItsOwnJar() throws IOException {
     Path home = directory.resolve("installed");
     copy(Installation.home().resolve("bin"), home.resolve("bin"));
