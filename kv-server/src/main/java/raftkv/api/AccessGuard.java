@@ -6,7 +6,6 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
@@ -34,16 +33,12 @@ final class AccessGuard implements GuardedMethods.Guard {
   /** How the API of each service words a refusal. */
   private final Map<String, Function<Refusal, StatusRuntimeException>> wordings;
 
-  private final BooleanSupplier isAuditing;
-
   AccessGuard(
       ApiServer.Node node,
       ApiServer.Shared shared,
       Map<String, Function<Refusal, StatusRuntimeException>> wordings,
       Authenticator authenticator,
-      RefusalLog log,
-      BooleanSupplier isAuditing) {
-    this.isAuditing = isAuditing;
+      RefusalLog log) {
     this.node = node;
     this.machine = node.machine();
     this.shared = shared;
@@ -105,7 +100,7 @@ final class AccessGuard implements GuardedMethods.Guard {
           };
     }
 
-    /** The warm-up must not wait for the node, which starts after it. */
+    /** A member's poll must not wait for a quorum. */
     private boolean mayRefuseWrongly() {
       return (hasToken || caller.user() != null)
           && !isInternal
@@ -166,7 +161,7 @@ final class AccessGuard implements GuardedMethods.Guard {
         return shared.errors().notPermitted(sentence);
       }
       Refusal denial = denial();
-      if (denial != null && isAuditing.getAsBoolean()) {
+      if (denial != null) {
         credentials.audit(denial);
       }
       return denial == null ? null : worded(denial);

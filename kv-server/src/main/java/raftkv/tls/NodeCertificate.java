@@ -61,9 +61,8 @@ public record NodeCertificate(
    * Accepts only the node that was dialed: by its URI at any address, or by its host name.
    *
    * @param expected null for any node
-   * @param host null to skip the host name check
    */
-  public IdentityCheck node(@Nullable NodeId expected, @Nullable String host) {
+  public IdentityCheck node(@Nullable NodeId expected, String host) {
     return new IdentityCheck(
         new TrustedCas(authorities),
         presented ->
@@ -94,9 +93,9 @@ public record NodeCertificate(
     return who.role() == Identity.Role.NODE ? null : who + " responded where a node was expected";
   }
 
-  private static @Nullable String hostRefusal(X509Certificate presented, @Nullable String host) {
+  private static String hostRefusal(X509Certificate presented, String host) {
     HostNames hosts = HostNames.of(presented);
-    return host == null || hosts.covers(host)
+    return hosts.covers(host)
         ? null
         : "the certificate is valid for " + hosts + ", but not for " + host;
   }

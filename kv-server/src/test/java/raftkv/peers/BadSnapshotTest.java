@@ -8,6 +8,7 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.stub.MetadataUtils;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.address.NodeAddress;
+import raftkv.net.ChannelLimits;
 import raftkv.net.NettyLoop;
 import raftkv.net.TestPorts;
 import raftkv.ports.SnapshotAnswer;
@@ -56,7 +58,13 @@ class BadSnapshotTest {
     two = new TestLink(TestLink.settings(2, 22, Map.of(1, TestPorts.next())), port, RED).start();
     two.onSnapshot = answer -> answer.accept(new SnapshotAnswer.Take(new NotingSink()));
     netty = new NettyLoop("kv-test-net");
-    channel = netty.channelTo(new NodeId(1), new NodeAddress("127.0.0.1", port)).get();
+    channel =
+        netty.channel(
+            new NodeId(1),
+            new NodeAddress("127.0.0.1", port),
+            ChannelLimits.DEFAULT,
+            false,
+            MetadataUtils.newAttachHeadersInterceptor(new Metadata()));
     call = channel.newCall(PeerMethods.INSTALL_SNAPSHOT, CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {

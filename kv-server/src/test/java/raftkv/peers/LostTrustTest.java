@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.protobuf.services.HealthStatusManager;
+import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -23,6 +25,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.address.NodeAddress;
+import raftkv.net.ChannelLimits;
 import raftkv.net.NettyLoop;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
@@ -165,7 +168,12 @@ class LostTrustTest {
     /** Opens a stream on a new connection, which resumes an earlier TLS session if it can. */
     Iterator<?> streamFrom(Node other) {
       ManagedChannel channel =
-          netty.channelTo(other.id, new NodeAddress("127.0.0.1", other.server.getPort())).get();
+          netty.channel(
+              other.id,
+              new NodeAddress("127.0.0.1", other.server.getPort()),
+              ChannelLimits.DEFAULT,
+              true,
+              MetadataUtils.newAttachHeadersInterceptor(new Metadata()));
       channels.add(channel);
       Iterator<?> stream =
           HealthGrpc.newBlockingStub(channel)

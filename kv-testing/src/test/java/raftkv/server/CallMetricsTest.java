@@ -72,7 +72,7 @@ class CallMetricsTest {
   }
 
   @Test
-  void pipelinedCallsCountOneByOneAndTheWarmUpDoesNot() throws Exception {
+  void pipelinedCallsCountOneByOne() throws Exception {
     assertThat(metrics())
         .filteredOn(line -> line.startsWith("grpc_server_"))
         .isNotEmpty()
