@@ -17,6 +17,7 @@ All other lines are reports, "MILLIS NAME WHAT DETAIL". MILLIS is only for the l
   watch-N VALUE                  a watch of `follow` delivered a value
   event VALUE, observed VALUE    the application's watch, or the second client's, delivered a value
   failed WHY, lost WHY           a call or a watch failed; the library gave up the lock
+  ended WATCH                    a watch of the Go client ended for good
   took MILLIS HAS_FAILED         a call of the Go client ended
 """
 
@@ -38,6 +39,8 @@ from hardware import Host
 PORT, CLIENT_PORT, PROXY_PORT = 2379, 2479, 9000
 KV_CLIENTS = ("three addresses", "one name", "HAProxy")
 ETCD_CLIENTS = ("Go", "jetcd")
+# Its watches require a leader, as those of etcdctl and Kubernetes do.
+ONE_ENDPOINT = "Go with one endpoint"
 GO_CLIENT = SOURCE_TREE / "bench/target/peers/go-client"
 PAUSE_MS, BURST_PAUSE_MS = 200, 5
 CATCH_UP_SECONDS = 5
@@ -178,7 +181,7 @@ class Applications:
     def __init__(self, undo: contextlib.ExitStack, cluster: Cluster, clients: tuple[str, ...]) -> None:
         self.undo = undo
         self.cluster = cluster
-        self.clients = ETCD_CLIENTS if cluster.system.is_etcd else clients
+        self.clients = [it for it in clients if not (cluster.system.is_etcd and it in KV_CLIENTS)]
         self.reports: dict[str, Reports] = {}
         self.by_client: dict[str, list[Reports]] = {}
         self.numbers = itertools.count()
@@ -206,11 +209,12 @@ class Applications:
                 "three addresses": ("kv-client", ",".join(f"{it}:{PORT}" for it in addresses(self.cluster, first))),
                 "one name": ("kv-client", f"kv{first}.test:{PORT}"),
                 "HAProxy": ("kv-client", f"127.0.0.1:{PROXY_PORT}"),
+                ONE_ENDPOINT: ("Go-requiring-leader", endpoints(self.cluster, port, first).split(",")[0]),
             }.get(client, (client, endpoints(self.cluster, port, first)))
             name = f"{client.replace(' ', '-')}-{next(self.numbers)}"
             self.reports[name] = Reports()
             self.by_client[client].append(self.reports[name])
-            (self.go if client == "Go" else self.java).ask("open", library, name, where, writers)
+            (self.go if library.startswith("Go") else self.java).ask("open", library, name, where, writers)
         if seconds_until(lambda: all(map(Reports.is_working, self.reports.values())), 30) > 30:
             raise RuntimeError(f"the applications on {self.cluster.name} do not work")
         self.begin = time.monotonic()

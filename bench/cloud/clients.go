@@ -61,26 +61,33 @@ func connect(endpoints string) *etcd.Client {
 	return client
 }
 
-func repeat(name string, call func(context.Context) error) {
-	loops.Add(1)
-	go func() {
-		defer loops.Done()
-		for !finishing.Load() {
-			ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
-			begin := time.Now()
-			err := call(ctx)
-			if err != nil {
-				report(name, "failed", err)
-			}
-			report(name, "took", fmt.Sprintf("%.1f %t", time.Since(begin).Seconds()*1000, err != nil))
-			cancel()
-			time.Sleep(time.Duration(pauseMillis.Load()) * time.Millisecond)
-		}
-	}()
+func timed(name string, call func(context.Context) error) {
+	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
+	defer cancel()
+	begin := time.Now()
+	err := call(ctx)
+	if err != nil {
+		report(name, "failed", err)
+	}
+	report(name, "took", fmt.Sprintf("%.1f %t", time.Since(begin).Seconds()*1000, err != nil))
 }
 
-func watch(name, what string, client *etcd.Client, from int64) {
-	for response := range client.Watch(client.Ctx(), name, etcd.WithRev(from)) {
+func repeat(name string, call func(context.Context) error) {
+	loops.Go(func() {
+		for !finishing.Load() {
+			timed(name, call)
+			time.Sleep(time.Duration(pauseMillis.Load()) * time.Millisecond)
+		}
+	})
+}
+
+func watch(name, what string, client *etcd.Client, from int64, requiresLeader bool) {
+	ctx := client.Ctx()
+	if requiresLeader {
+		ctx = etcd.WithRequireLeader(ctx)
+	}
+	defer report(name, "ended", what)
+	for response := range client.Watch(ctx, name, etcd.WithRev(from)) {
 		for _, event := range response.Events {
 			report(name, what, string(event.Kv.Value))
 		}
@@ -90,15 +97,15 @@ func watch(name, what string, client *etcd.Client, from int64) {
 	}
 }
 
-func open(name, endpoints string, writers int) {
+func open(name, endpoints string, writers int, requiresLeader bool) {
 	client := connect(endpoints)
 	lastOpened = client
 	session := must(concurrency.NewSession(client, concurrency.WithTTL(ttlSeconds)))
 	lock := concurrency.NewMutex(session, "lock/"+name)
 	must(0, lock.Lock(client.Ctx()))
 	first := must(client.Put(client.Ctx(), name, "0")).Header.Revision
-	go watch(name, "event", client, first)
-	go watch(name, "observed", connect(endpoints), first)
+	go watch(name, "event", client, first, requiresLeader)
+	go watch(name, "observed", connect(endpoints), first, requiresLeader)
 	go func() {
 		<-session.Done()
 		report(name, "lost", "the session ended")
@@ -135,7 +142,7 @@ func fetch(name, key string, client *etcd.Client) {
 func obey(words []string) {
 	switch words[0] {
 	case "open":
-		open(words[2], words[3], must(strconv.Atoi(words[4])))
+		open(words[2], words[3], must(strconv.Atoi(words[4])), words[1] == "Go-requiring-leader")
 	case "fetch":
 		fetch(words[1], words[2], lastOpened)
 	case "pause":

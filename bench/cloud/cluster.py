@@ -93,6 +93,7 @@ class Node:
     def start(self, *options: str) -> None:
         command = self._etcd_command() if self.system.is_etcd else [*self._raftkv_command(), *options]
         environment = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
+        environment |= self.cluster.environment
         environment["KV_JAVA_OPTS"] = f"-Xlog:gc:file={self._file('gc')} {environment.get('KV_JAVA_OPTS', '')}"
         with self._file("log").open("a") as log:
             self.process = subprocess.Popen(
@@ -245,6 +246,7 @@ class Cluster:
         self.system = system
         self.work = work
         self.logs = logs
+        self.environment: dict[str, str] = {}
         self.wire = Device(undo, "unshare", "-n", work / "wire", size + spare)
         self.name = f"{system.label}-{self.wire.process.pid}"
         self.nodes = [Node(self, Host(undo, work, self.wire, number + 1, mtu)) for number in range(size + spare)]
@@ -291,6 +293,9 @@ class Cluster:
             self.set_path(one, other, round_trip_ms, loss_percent)
         for node in self.nodes:
             self.wire.ask("uplink", node.id, mbit, 50)
+
+    def set_downlink(self, node: Node, mbit: float) -> None:
+        self.wire.ask("downlink", node.id, mbit, 200)
 
     def compact(self) -> None:
         leader = self.leader()

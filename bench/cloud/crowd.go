@@ -93,6 +93,17 @@ func offerCalls() {
 	}
 }
 
+func pace(client *etcd.Client, perSecond int) {
+	put := func(ctx context.Context) error {
+		_, err := client.Put(ctx, fmt.Sprint("load/", rand.Intn(keys)), value)
+		return err
+	}
+	for due := time.Now(); !finishing.Load(); due = due.Add(time.Second / time.Duration(perSecond)) {
+		time.Sleep(time.Until(due))
+		loops.Go(func() { timed("crowd", put) })
+	}
+}
+
 func saturate(inFlight int) {
 	for i := range inFlight {
 		loops.Go(func() {
@@ -107,9 +118,16 @@ func hold(client *etcd.Client) {
 	renewals := must(client.KeepAlive(client.Ctx(), must(client.Grant(client.Ctx(), ttlSeconds)).ID))
 	<-renewals
 	go func() {
+		renewed := time.Now()
 		for range renewals {
+			renewed = time.Now()
 		}
-		report("crowd", "lost", "the keep-alives ended")
+		// This goroutine may see a renewal a little later than the library.
+		if time.Since(renewed) > ttlSeconds*time.Second-100*time.Millisecond {
+			report("crowd", "lost", "Go: UNCONFIRMED")
+		} else {
+			report("crowd", "lost", "Go: GONE")
+		}
 	}()
 }
 
@@ -168,6 +186,10 @@ func obeyCrowd(words []string) {
 		loops.Go(offerCalls)
 	case "offer":
 		offer.Store(&load{float64(number(words[1])), time.Duration(number(words[2])) * time.Second, number(words[3])})
+	case "pace":
+		client := connect(words[1])
+		must(client.Get(context.Background(), "load/"))
+		loops.Go(func() { pace(client, number(words[2])) })
 	case "saturate":
 		saturate(number(words[1]))
 	case "arrive":

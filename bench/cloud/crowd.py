@@ -7,6 +7,7 @@ They run in crowd.go and raftkv.bench.clients.Crowd, which speak the protocol of
   quiet ENDPOINTS                         opens a client for each endpoint, which reports "took" for each call
   begin                                   starts the load's clock
   offer PER_SECOND DEADLINE ATTEMPTS      starts calls at that rate, however many are in flight
+  pace ENDPOINTS PER_SECOND               the same for the puts of one more client, which reports "took" for each
   saturate IN_FLIGHT                      keeps that many calls in flight
   arrive, arrive-by-http ENDPOINTS COUNT  opens clients at once, which report "in" after their first success
   count SECONDS                           reports "calls SECOND OFFERED SERVED", by the second in which they began
@@ -44,12 +45,16 @@ class Call(NamedTuple):
 
 
 class Outcome(NamedTuple):
-    """The load's calls are counted by the second in which they began."""
+    """The load's calls are counted by the second in which they began.
+
+    A lease is lost early unless its holder had no response to a renewal for a whole TTL.
+    """
 
     offered: list[int]
     served: list[int]
     quiet: list[Call]
     lost_leases: int
+    lost_early: int
     elections: int
 
 
@@ -125,8 +130,9 @@ class Crowd:
         took = [(end - self.zero, *detail.split()[:2]) for end, detail in self.reports.of["took"]]
         quiet = [Call(end - float(ms) / 1000, float(ms) / 1000, failed == "true") for end, ms, failed in took]
         lost = len(self.reports.of["lost"])
+        early = sum(not why.endswith("UNCONFIRMED") for _, why in self.reports.of["lost"])
         # Closing ends the leases, which must not count.
         self.by_name.clear()
         self._ask_all("close")
         elections = self.cluster.term() - self.term
-        return Outcome(offered, served, [call for call in quiet if call.start >= 0], lost, elections)
+        return Outcome(offered, served, [call for call in quiet if call.start >= 0], lost, early, elections)

@@ -6,6 +6,7 @@ import signal
 import statistics
 import time
 from collections.abc import Callable, Generator, Iterable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 from applications import PORT
@@ -22,6 +23,7 @@ HOLDERS, MANY_HOLDERS = 72, 2000
 OTHER_HOLDERS = (1000, 1500, 3000, 4000, 6000)
 SPIKE_BEGIN, SPIKE_END, SPIKE_RUN = 4, 14, 40
 HERD_SECONDS = 90
+STARVED, STARVED_SECONDS = 0.35, 15
 
 
 class Trial:
@@ -31,6 +33,7 @@ class Trial:
         self.session = session
         self.quota = quota
         self.cluster: Cluster = undo.enter_context(session.cluster(system, spare=1, tls=tls))
+        self.cluster.environment.update(KV_HEAP="256m", KV_DIRECT="128m")
         self.relax()
         for node in self.cluster.founders:
             node.start(*OPTIONS)
@@ -78,7 +81,15 @@ class Trial:
         self.crowd.begin()
         return self.crowd
 
-    def end(self, row: str, seconds: int, stall: tuple[float, float] | None = None, *, strict: bool = True) -> Outcome:
+    def end(
+        self,
+        row: str,
+        seconds: int,
+        stall: tuple[float, float] | None = None,
+        *,
+        strict: bool = True,
+        may_expire: bool = False,
+    ) -> Outcome:
         """A quiet client's call is excused if it overlaps the stall, or the election that follows."""
         self.crowd.wait_until(seconds)
         self.relax()
@@ -87,10 +98,12 @@ class Trial:
         calls = [it for it in outcome.quiet if it.start + it.seconds < first or it.start > last]
         times = sorted(call.seconds for call in calls)
         limit = 0 if strict else None
-        self.record(f"{row}: lost leases", outcome.lost_leases, limit)
+        self.record(f"{row}: lost leases", outcome.lost_leases, None if may_expire else limit)
+        self.record(f"{row}: lost leases whose TTL had not run out", outcome.lost_early, 0)
+        self.record(f"{row}: elections", outcome.elections, None if stall else limit)
         self.record(f"{row}: quiet clients' failed calls", sum(call.has_failed for call in calls), limit)
         self.record(f"{row}: quiet clients' p99, s", times[len(times) * 99 // 100])
-        print(row, "served:", *outcome.served, "elections:", outcome.elections, flush=True)
+        print(row, "served:", *outcome.served, flush=True)
         return outcome
 
 
@@ -145,11 +158,12 @@ def steady(trial: Trial, factor: int) -> None:
 
 
 def all_pause(trial: Trial) -> None:
+    """A renewal that was almost due has under 2 s after the freeze."""
     crowd = trial.begin(HOLDERS, deadline=1)
     crowd.offer(trial.capacity / 2, attempts=3)
     crowd.wait_until(3)
     freeze(trial.cluster.founders, 5)
-    trial.record("O4: recovery, s", seconds_to_recover(trial.end("O4", 30, (3, 8)), 8))
+    trial.record("O4: recovery, s", seconds_to_recover(trial.end("O4", 30, (3, 8), may_expire=True), 8))
 
 
 def herd(trial: Trial, row: str, count: int, arrive: Callable[[], None]) -> None:
@@ -159,8 +173,7 @@ def herd(trial: Trial, row: str, count: int, arrive: Callable[[], None]) -> None
     took = min(seconds_until(lambda: crowd.newcomers() == count, HERD_SECONDS), HERD_SECONDS)
     missing = count - crowd.newcomers()
     # A holder notices a loss only after a TTL.
-    outcome = trial.end(row, int(crowd.now()) + 7)
-    trial.record(f"{row}: elections", outcome.elections, 0)
+    trial.end(row, int(crowd.now()) + 7)
     trial.record(f"{row}: newcomers that did not get in", missing, 0)
     trial.record(f"{row}: until all are in, s", took)
 
@@ -170,6 +183,23 @@ def http_herd(trial: Trial) -> None:
     crowd = trial.begin(HOLDERS, deadline=5)
     leader.host.limit_cpu(QUOTA / 2)
     herd(trial, "O5", 200, partial(crowd.go.ask, "arrive-by-http", f"http://{leader.host.address}:{PORT}", 200))
+
+
+def starved_leader(trial: Trial) -> None:
+    """The same herd meets a leader whose followers keep it busy. It and a follower each get 60 calls a second."""
+    cluster, leader = trial.cluster, trial.cluster.leader()
+    nodes, term = (leader, cluster.follower()), cluster.term()
+    trial.limit(STARVED)
+    with ThreadPoolExecutor(4) as pool:
+        loads = [pool.submit(node.load, kind, STARVED_SECONDS, rate=30) for kind in ("put", "get") for node in nodes]
+        time.sleep(3)
+        trial.crowd.go.ask("arrive-by-http", f"http://{leader.host.address}:{PORT}", 200)
+        took = seconds_until(lambda: trial.crowd.newcomers() == 200, HERD_SECONDS)
+        waits = [load.result().p99_ms / 1000 for load in loads]
+    trial.record("O7: until all are in, s", took, HERD_SECONDS)
+    trial.record("O7: p99 on the leader, s", max(waits[::2]))
+    trial.record("O7: p99 on a follower, s", max(waits[1::2]))
+    trial.record("O7: elections", cluster.term() - term, 0)
 
 
 def tls_herd(trial: Trial) -> None:
@@ -230,13 +260,13 @@ def on_warm_clusters(session: Session) -> None:
 
 def overload(session: Session) -> None:
     """Stalls, spikes and herds of clients, on nodes with 0.2 core. Draws overload.svg, of the first round."""
-    os.environ.update(KV_HEAP="256m", KV_DIRECT="128m")
     if session.chosen(["O1", "O2", "O3, 2 C", "O3, 5 C", "O4", "holders"]):
         on_warm_clusters(session)
-    for row in session.chosen(["O5", "O6"]):
+    herds = {"O5": http_herd, "O6": tls_herd, "O7": starved_leader}
+    for row in session.chosen(herds):
         for system in session.in_turns(session.systems):
             with new_trial(session, system, tls=row == "O6") as trial:
-                (tls_herd if row == "O6" else http_herd)(trial)
+                herds[row](trial)
     for system in session.systems if session.chosen(["no quota"]) else ():
         with new_trial(session, system, os.cpu_count() or 1) as trial:
             trial.warm_up(25)

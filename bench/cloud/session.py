@@ -22,7 +22,7 @@ class Session:
         self.work = work
         self.logs = logs
         self.misses: list[str] = []
-        self._figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
+        self.figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
         self._lock = threading.Lock()
 
     @contextlib.contextmanager
@@ -58,7 +58,7 @@ class Session:
         """The limit applies only to this tree. Limits are counts or generous deadlines, never speeds."""
         label = cluster.system.label
         with self._lock:
-            self._figures[name][label].append(value)
+            self.figures[name][label].append(value)
             print(f"{label}: {name}: {format_number(value)}", flush=True)
             if at_most is not None and label == THIS_TREE and value > at_most:
                 self.misses.append(f"{name}: {format_number(value)}, but at most {at_most} is allowed")
@@ -67,7 +67,7 @@ class Session:
         """Each system's median and range, and the quotient of this tree's median and each other's."""
         others = [system.label for system in self.systems if system.label != THIS_TREE]
         rows = [["", THIS_TREE, *(title for other in others for title in (other, "ratio"))]]
-        for name, values in self._figures.items():
+        for name, values in self.figures.items():
             ours = values[THIS_TREE]
             rows.append([name, summary(ours)])
             for other in others:

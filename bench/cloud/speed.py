@@ -32,6 +32,21 @@ def succeeded(result: Result) -> Result:
     return result
 
 
+def warm(session: Session) -> None:
+    """One put at a time, and 256 puts or gets in flight, on the leader."""
+    with session.clusters() as clusters:
+        for cluster in clusters:
+            warm_up(cluster)
+        for cluster in [*session.in_turns(clusters)] * 2:
+            leader, cpu = cluster.leader(), cluster.cpu_seconds()
+            puts = succeeded(leader.load("put", 2))
+            session.record(cluster, "one put in flight, p50 ms", puts.p50_ms)
+            session.record(cluster, "one put in flight, CPU ms", (cluster.cpu_seconds() - cpu) * 1000 / puts.ok)
+            for operation in "put", "get":
+                result = succeeded(leader.load(operation, 2, in_flight=256))
+                session.record(cluster, f"{operation}s/s, 256 in flight", result.per_second)
+
+
 def follower(session: Session) -> None:
     """What two of three clients see, across zones, across regions, and on slow disks."""
     with session.clusters() as clusters:

@@ -1,14 +1,19 @@
-"""Cases that follow new clusters from their first request, with mutual TLS and a client on each node."""
+"""Cases that follow new processes from their first request, with mutual TLS and requests to each node."""
 
 import contextlib
 import signal
+import time
 from collections.abc import Callable
 from functools import partial
 
+from applications import GO_CLIENT, Reports, endpoints, start_driver
 from cluster import Cluster, Node, Result, each, seconds_until
+from outages import await_ready
 from session import Session
+from speed import warm_up
 
 MINUTE = 60
+RESTART_SECONDS = 15
 
 
 def on_all_nodes(session: Session, cluster: Cluster, load: Callable[[Node], Result]) -> list[Result]:
@@ -78,3 +83,24 @@ def busy_start(session: Session) -> None:
             record_full_load(session, cluster, "warm", 10)
         for cluster in session.in_turns(warm):
             record_light_load(session, cluster, "warm")
+
+
+def restarts(session: Session) -> None:
+    """150 puts/s of etcd's Go client through a rolling restart. The leader is last, so a cold node takes over."""
+    for system in session.in_turns(session.systems):
+        with session.cluster(system, spare=1, tls=True) as cluster, contextlib.ExitStack() as undo:
+            each(cluster.founders, await_ready)
+            warm_up(cluster)
+            reports, leader = Reports(), cluster.leader()
+            client = start_driver(undo, cluster, {"crowd": reports}, "go", GO_CLIENT)
+            client.ask("pace", endpoints(cluster), 150)
+            for node in sorted(cluster.founders, key=lambda node: node is leader):
+                began = time.monotonic()
+                node.stop(signal.SIGTERM)
+                await_ready(node)
+                time.sleep(max(0, began + RESTART_SECONDS - time.monotonic()))
+            client.ask("finish")
+            millis = sorted(float(detail.split()[0]) for _, detail in reports.of["took"])
+            for name, percent in ("p50", 50), ("p99", 99), ("longest put", 100):
+                session.record(cluster, f"rolling restart: {name}, ms", millis[(len(millis) - 1) * percent // 100])
+            session.record(cluster, "rolling restart: failed puts", len(reports.of["failed"]), at_most=0)

@@ -6,6 +6,7 @@
 // Commands, each answered with the number of packets so far:
 //   path FROM TO ONE_WAY_MS LOSS_PERCENT
 //   uplink HOST MBIT_PER_SECOND QUEUE_MS    0 Mbit/s means no limit
+//   downlink HOST MBIT_PER_SECOND QUEUE_MS
 #define _GNU_SOURCE
 #include <err.h>
 #include <errno.h>
@@ -36,26 +37,30 @@ static struct path {
   struct packet *first, *last;
 } paths[MAX_HOSTS + 1][MAX_HOSTS + 1];
 
-static struct uplink {
+static struct link {
   double bytes_per_second, queue, busy_until;
-} uplinks[MAX_HOSTS + 1];
+} uplinks[MAX_HOSTS + 1], downlinks[MAX_HOSTS + 1];
 
 // The standard input, then the device of each host.
 static struct pollfd files[MAX_HOSTS + 1] = {{STDIN_FILENO, POLLIN, 0}};
 static int hosts;
 static long packets;
 
+// Advances the time to when the packet has passed the link. Returns 0 if the link's queue is full.
+static int pass(struct link *link, int size, double *time) {
+  if (link->bytes_per_second <= 0) return 1;
+  if (link->busy_until - *time > link->queue) return 0;
+  *time = link->busy_until = fmax(link->busy_until, *time) + size / link->bytes_per_second;
+  return 1;
+}
+
 static void route(int from, const unsigned char *data, int size) {
   int to = data[LAST_BYTE_OF_DESTINATION];
   if (data[0] >> 4 != 4 || to < 1 || to > hosts) return;
-  struct uplink *uplink = &uplinks[from];
   struct path *path = &paths[from][to];
   double sent = now();
   packets++;
-  if (uplink->bytes_per_second > 0) {
-    if (uplink->busy_until - sent > uplink->queue) return;
-    sent = uplink->busy_until = fmax(uplink->busy_until, sent) + size / uplink->bytes_per_second;
-  }
+  if (!pass(&uplinks[from], size, &sent) || !pass(&downlinks[to], size, &sent)) return;
   if (drand48() < path->loss) return;
   struct packet *packet = malloc(sizeof *packet + size);
   if (!packet) err(1, "packet");
@@ -100,9 +105,12 @@ static void on_command(void) {
     paths[from][to].delay = millis / 1e3;
     paths[from][to].loss = percent / 100;
   }
-  if (sscanf(line, "uplink %d %lf %lf", &from, &mbit, &millis) == 3) {
-    uplinks[from].bytes_per_second = mbit * 1e6 / 8;
-    uplinks[from].queue = millis / 1e3;
+  struct link *link = NULL;
+  if (sscanf(line, "uplink %d %lf %lf", &from, &mbit, &millis) == 3) link = &uplinks[from];
+  if (sscanf(line, "downlink %d %lf %lf", &to, &mbit, &millis) == 3) link = &downlinks[to];
+  if (link) {
+    link->bytes_per_second = mbit * 1e6 / 8;
+    link->queue = millis / 1e3;
   }
   dprintf(STDOUT_FILENO, "%ld\n", packets);
 }
