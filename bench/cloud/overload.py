@@ -186,12 +186,12 @@ def http_herd(trial: Trial) -> None:
 
 
 def starved_leader(trial: Trial) -> None:
-    """The same herd meets a leader whose followers keep it busy. It and a follower each get 60 calls a second."""
+    """The same herd meets a leader whose followers keep it busy. It and a follower each get 400 calls a second."""
     cluster, leader = trial.cluster, trial.cluster.leader()
     nodes, term = (leader, cluster.follower()), cluster.term()
     trial.limit(STARVED)
     with ThreadPoolExecutor(4) as pool:
-        loads = [pool.submit(node.load, kind, STARVED_SECONDS, rate=30) for kind in ("put", "get") for node in nodes]
+        loads = [pool.submit(node.load, kind, STARVED_SECONDS, rate=200) for kind in ("put", "get") for node in nodes]
         time.sleep(3)
         trial.crowd.go.ask("arrive-by-http", f"http://{leader.host.address}:{PORT}", 200)
         took = seconds_until(lambda: trial.crowd.newcomers() == 200, HERD_SECONDS)
