@@ -50,7 +50,7 @@
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.14.0</gson.version>
-    <!-- Of kv-server alone. It is not managed, so that Spring Boot's modules keep Boot's version. -->
+    <!-- Of kv-server and kv-cli. It is not managed, so that Spring Boot's modules keep Boot's version. -->
     <snakeyaml.version>2.7</snakeyaml.version>
     <!-- Of kv-s3 alone. -->
     <aws-sdk.version>2.59.7</aws-sdk.version>

@@ -34,7 +34,8 @@ final class CommandHelp {
           entry(
               "load",
               List.of("--dry-run app.txt", "--format properties --add-prefix app/ app.properties")),
-          entry("export", List.of("app/ > app.txt")),
+          entry("sync", List.of("app/ --from app.yaml --dry-run --diff", "app/ --from .env --yes")),
+          entry("export", List.of("app/ > app.txt", "app/ --format env > .env")),
           entry("backup", List.of("kv.snap")),
           entry("status", List.of("--wait cluster")),
           entry("top", List.of("--once")),

@@ -14,81 +14,64 @@ import java.util.Objects;
 import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
-import raftkv.cli.auth.AuthCommand;
-import raftkv.cli.auth.RoleCommand;
-import raftkv.cli.auth.UserCommand;
-import raftkv.cli.backup.BackupAlertsCommand;
-import raftkv.cli.backup.BackupCommand;
 import raftkv.cli.common.Subcommand;
-import raftkv.cli.load.ExportCommand;
-import raftkv.cli.load.LoadCommand;
-import raftkv.cli.member.MemberCommand;
-import raftkv.cli.member.MembersCommand;
-import raftkv.cli.status.DiagnoseCommand;
-import raftkv.cli.status.HashCommand;
-import raftkv.cli.status.SnapshotCommand;
-import raftkv.cli.status.StatusCommand;
-import raftkv.cli.status.TopCommand;
-import raftkv.cli.status.UsageCommand;
-import raftkv.cli.undo.CompactCommand;
-import raftkv.cli.undo.HistoryCommand;
-import raftkv.cli.undo.RevertCommand;
 
 /** All commands, in the groups and the order of {@code kv-cli --help}. */
 final class Commands {
   private static final int NAME_WIDTH = 13;
 
-  /** Names classes, because linking a lambda for each command would slow down every call. */
+  /** Has the names of classes, so that a call loads only the class of its own command. */
   private static final List<Group> GROUPS =
       List.of(
           new Group("Keys")
-              .with("put", PutCommand.class)
-              .with("get", GetCommand.class)
-              .with("del", DelCommand.class)
-              .with("list", ListCommand.class)
-              .with("count", CountCommand.class)
-              .with("cas", CasCommand.class)
-              .with("txn", TxnCommand.class)
-              .with("watch", WatchCommand.class)
-              .with("outcome", OutcomeCommand.class)
-              .with("ui", UiCommand.class),
+              .with("put", "PutCommand")
+              .with("get", "GetCommand")
+              .with("del", "DelCommand")
+              .with("list", "ListCommand")
+              .with("count", "CountCommand")
+              .with("cas", "CasCommand")
+              .with("txn", "TxnCommand")
+              .with("watch", "WatchCommand")
+              .with("outcome", "OutcomeCommand")
+              .with("ui", "UiCommand"),
           new Group("Leases and locks")
-              .with("lease", LeaseCommand.class)
-              .with("lock", LockCommand.class)
-              .with("elect", ElectCommand.class),
+              .with("lease", "LeaseCommand")
+              .with("lock", "LockCommand")
+              .with("elect", "ElectCommand"),
           new Group("History")
-              .with("history", HistoryCommand.class)
-              .with("revert", RevertCommand.class)
-              .with("compact", CompactCommand.class),
+              .with("history", "undo.HistoryCommand")
+              .with("revert", "undo.RevertCommand")
+              .with("compact", "undo.CompactCommand"),
           new Group("Files and backups")
-              .with("load", LoadCommand.class)
-              .with("export", ExportCommand.class)
-              .with("backup", BackupCommand.class)
-              .with("backup-alerts", BackupAlertsCommand.class),
+              .with("sync", "sync.SyncCommand")
+              .with("load", "load.LoadCommand")
+              .with("export", "load.ExportCommand")
+              .with("backup", "backup.BackupCommand")
+              .with("backup-alerts", "backup.BackupAlertsCommand"),
           new Group("Monitoring")
-              .with("status", StatusCommand.class)
-              .with("top", TopCommand.class)
-              .with("usage", UsageCommand.class)
-              .with("hash", HashCommand.class)
-              .with("diagnose", DiagnoseCommand.class),
+              .with("status", "status.StatusCommand")
+              .with("top", "status.TopCommand")
+              .with("usage", "status.UsageCommand")
+              .with("hash", "status.HashCommand")
+              .with("diagnose", "status.DiagnoseCommand"),
           new Group("Administration")
-              .with("member", MemberCommand.class)
-              .with("members", MembersCommand.class)
-              .with("transfer", TransferCommand.class)
-              .with("limits", LimitsCommand.class)
-              .with("upgrade", UpgradeCommand.class)
-              .with("forget-client-ids", ForgetClientIdsCommand.class)
-              .with("snapshot", SnapshotCommand.class),
+              .with("member", "member.MemberCommand")
+              .with("members", "member.MembersCommand")
+              .with("transfer", "TransferCommand")
+              .with("limits", "LimitsCommand")
+              .with("upgrade", "UpgradeCommand")
+              .with("forget-client-ids", "ForgetClientIdsCommand")
+              .with("snapshot", "status.SnapshotCommand"),
           new Group("Users")
-              .with("user", UserCommand.class)
-              .with("role", RoleCommand.class)
-              .with("auth", AuthCommand.class),
+              .with("user", "auth.UserCommand")
+              .with("role", "auth.RoleCommand")
+              .with("auth", "auth.AuthCommand"),
           new Group("Shell and help")
-              .with("shell", ShellCommand.class)
-              .with("completion", CompletionCommand.class)
-              .with("help", HelpCommand.class));
+              .with("shell", "ShellCommand")
+              .with("completion", "CompletionCommand")
+              .with("help", "HelpCommand"));
 
-  private static final Map<String, Class<? extends Subcommand>> ALL = new LinkedHashMap<>();
+  private static final Map<String, String> ALL = new LinkedHashMap<>();
 
   static {
     GROUPS.forEach(group -> ALL.putAll(group.commands));
@@ -98,14 +81,14 @@ final class Commands {
 
   private static final class Group {
     final String title;
-    final Map<String, Class<? extends Subcommand>> commands = new LinkedHashMap<>();
+    final Map<String, String> commands = new LinkedHashMap<>();
 
     Group(String title) {
       this.title = title;
     }
 
-    Group with(String name, Class<? extends Subcommand> command) {
-      commands.put(name, command);
+    Group with(String name, String className) {
+      commands.put(name, className);
       return this;
     }
   }
@@ -124,7 +107,13 @@ final class Commands {
   }
 
   private static Class<? extends Subcommand> classOf(String name) {
-    return Objects.requireNonNull(ALL.get(name));
+    String className = "raftkv.cli.".concat(Objects.requireNonNull(ALL.get(name)));
+    try {
+      return Class.forName(className, false, Commands.class.getClassLoader())
+          .asSubclass(Subcommand.class);
+    } catch (ClassNotFoundException broken) {
+      throw new IllegalStateException("cannot find the command " + name, broken);
+    }
   }
 
   /** Makes the help of the root command start with the groups. */

@@ -80,6 +80,13 @@ public final class Json {
     return this;
   }
 
+  /** Returns a text as a JSON string. */
+  public static String string(String value) {
+    Json json = new Json();
+    json.quote(value);
+    return json.text.substring(1);
+  }
+
   private void name(String name) {
     if (text.length() > 1) {
       text.append(',');

@@ -42,7 +42,7 @@ public final class Utf8 {
    *
    * @throws UsageError if the file is not text, or is UTF-16 or UTF-32
    */
-  static void checkBeginning(byte[] sample, String name) {
+  public static void checkBeginning(byte[] sample, String name) {
     String bytes = new String(sample, StandardCharsets.ISO_8859_1);
     if (bytes.startsWith(BACKUP_START)) {
       throw new UsageError(name + " is a backup: use 'kv-server restore' or 'kv-server extract'");

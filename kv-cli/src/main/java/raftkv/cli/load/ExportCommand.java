@@ -5,6 +5,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
@@ -22,16 +23,19 @@ import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
 import raftkv.export.ExportFormat;
 
-/** Writes keys and values in the format that load reads, byte for byte. */
+/**
+ * Writes keys and values in the format that load reads, byte for byte, or as a {@link
+ * ConfigExport}.
+ */
 @Command(
     name = "export",
     description = {
-      "Export keys and values to stdout, losslessly, for 'load'.",
+      "Export keys and values to stdout, for 'load' or 'sync'.",
       "--output has no effect.",
     },
     footer = {
       "",
-      "Pages are read separately, so concurrent writes may or may not be included."
+      "Without --format, the export is lossless. Its pages are read separately, so concurrent writes may or may not be included."
           + " The summary on stderr says whether the export is consistent; --at makes it"
           + " so.",
       "'load' rejects a truncated export. Default --timeout: 5s per page.",
@@ -41,6 +45,13 @@ public final class ExportCommand implements Subcommand {
   @Mixin private ReadFlags flags = new ReadFlags();
 
   @Mixin private PrefixArgument selection = new PrefixArgument();
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      description =
+          "env, json or properties: a configuration file of one state, without the prefix.")
+  private ConfigExport.@Nullable Syntax format;
 
   /** The range of the indexes of all pages. If it is a single index, the export is of one state. */
   private long lowestIndex = Long.MAX_VALUE;
@@ -59,6 +70,9 @@ public final class ExportCommand implements Subcommand {
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
     String prefix = selection.get(shared);
+    if (format != null) {
+      return new ConfigExport(shared, prefix, format).run(flags.mode());
+    }
     PrintStream out = shared.terminal().out();
     PageRequest all = new PageRequest(prefix, Pages.MAX_ENTRIES, "", PageRequest.Part.ENTRIES);
     Pages pages = new Pages(shared, flags.mode(), all);

@@ -48,6 +48,9 @@ public record LoadEntry(String key, KvValue value, int bytes) {
     /** Limits only the length of a line: the servers refuse what is too large. */
     public static final Limits NONE = new Limits(Integer.MAX_VALUE, Integer.MAX_VALUE);
 
+    /** The largest key and value that a cluster can allow. */
+    public static final Limits LARGEST = new Limits(64 << 10, 7 << 18);
+
     /**
      * The maximum length of a line. An escaped byte takes four characters, or six in a properties
      * file.
@@ -131,7 +134,8 @@ public record LoadEntry(String key, KvValue value, int bytes) {
     return new LoadEntry(Keys.of(whole), value, bytes + Keys.toBytes(prefix).length);
   }
 
-  private static void checkSizes(byte[] key, byte[] value, Limits limits) {
+  /** Throws a {@link UsageError} if the key is empty, or it or the value is too large. */
+  public static void checkSizes(byte[] key, byte[] value, Limits limits) {
     if (key.length == 0) {
       throw new UsageError("the key is empty");
     }

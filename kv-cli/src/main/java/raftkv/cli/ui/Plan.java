@@ -89,6 +89,7 @@ final class Plan {
             long done = progress;
             compare(span, read -> advance(done + read));
           }
+          changes.readLimits(store.client());
           changes.forEach(this::list);
           return null;
         });
@@ -131,9 +132,9 @@ final class Plan {
         new Revert(
             store.client(),
             changes,
-            change -> {
+            key -> {
               if (conflicts.size() < MAX_LISTED) {
-                conflicts.add(Page.brief(change.key()));
+                conflicts.add(Page.brief(key));
               }
             });
     revert = started;

@@ -15,9 +15,9 @@ import raftkv.client.KvEntry;
  * The keys of a range in an export, as the target of a revert. A key that the file lacks gets
  * deleted, so only a complete export is accepted.
  */
-final class ExportedState implements RevertPlan.State {
+public final class ExportedState implements RevertPlan.State {
   /** An export says that a key had a lease, but not which. */
-  private static final long SOME_LEASE = -1;
+  public static final long SOME_LEASE = -1;
 
   private final LoadFile.Lines lines;
   private final String name;
@@ -29,7 +29,7 @@ final class ExportedState implements RevertPlan.State {
   /** An ignored key that no export of the file's prefix would have. It may be a misspelled one. */
   private @Nullable String strayKey;
 
-  ExportedState(LoadFile.Lines lines, String name, KeyRange keys) {
+  public ExportedState(LoadFile.Lines lines, String name, KeyRange keys) {
     this.lines = lines;
     this.name = name;
     this.keys = keys;

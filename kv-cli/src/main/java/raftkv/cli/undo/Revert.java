@@ -11,7 +11,6 @@ import raftkv.cli.undo.RevertPlan.Action;
 import raftkv.cli.undo.RevertPlan.Change;
 import raftkv.client.Compare;
 import raftkv.client.KeyRange;
-import raftkv.client.Keys;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
@@ -24,24 +23,18 @@ import raftkv.client.TxnResult;
 /**
  * Applies a plan. Each write requires that its key is as the plan found it, so a concurrent change
  * is a conflict and is never overwritten. After a conflict, an atomic plan writes nothing, and a
- * larger one continues without that key.
+ * larger one continues without that key. An atomic plan may have a {@link RangeGuard} instead.
  *
  * <p>A full store or disk accepts only deletes, and the mistake may be what filled it. So a larger
- * plan deletes first, and so does an atomic one once it has been refused for lack of space.
+ * plan deletes first, and so does an atomic one once it has been refused for lack of space, unless
+ * it must not be split.
  */
 public final class Revert {
-  private static final int MAX_OPERATIONS = 128;
-
-  /** The limit of a request, less room for its other fields. */
-  private static final int MAX_REQUEST_BYTES = (2 << 20) - 1_024;
-
-  private static final int BYTES_PER_OPERATION = 96;
-
   private static final Set<String> FULL = Set.of("STORE_FULL", "DISK_FULL");
 
   private final KvClient client;
   private final RevertPlan plan;
-  private final Consumer<Change> onConflict;
+  private final Consumer<String> onConflict;
 
   private List<Change> batch = new ArrayList<>();
   private long batchBytes;
@@ -53,22 +46,15 @@ public final class Revert {
   /** Of the transactions that wrote. */
   private final List<Long> indexes = new ArrayList<>();
 
-  /** Prepares a revert. {@code onConflict} receives each change whose key someone else changed. */
-  public Revert(KvClient client, RevertPlan plan, Consumer<Change> onConflict) {
+  /**
+   * Prepares a revert. {@code onConflict} receives each key, or guarded prefix, that someone else
+   * changed.
+   */
+  public Revert(KvClient client, RevertPlan plan, Consumer<String> onConflict) {
     this.client = client;
     this.plan = plan;
     this.onConflict = onConflict;
     this.isAtomic = plan.isAtomic();
-  }
-
-  /** The key occurs in the condition, the write, and both bounds of the read after a conflict. */
-  static long requestBytes(String key, @Nullable KvValue value) {
-    long valueBytes = value == null ? 0 : value.toBytes().length;
-    return BYTES_PER_OPERATION + 4L * Keys.toBytes(key).length + valueBytes;
-  }
-
-  static boolean fitsOneTransaction(long writes, long requestBytes) {
-    return writes <= 1 || (writes <= MAX_OPERATIONS && requestBytes <= MAX_REQUEST_BYTES);
   }
 
   /**
@@ -83,7 +69,9 @@ public final class Revert {
         write(EnumSet.of(Action.CREATE, Action.UPDATE, Action.DELETE), progress);
         return;
       } catch (KvException failure) {
-        if (!FULL.contains(failure.reason()) || plan.count(Action.DELETE) == 0) {
+        if (!FULL.contains(failure.reason())
+            || plan.count(Action.DELETE) == 0
+            || !plan.maySplit()) {
           throw failure;
         }
         isAtomic = false;
@@ -101,8 +89,8 @@ public final class Revert {
           if (!actions.contains(change.action())) {
             return;
           }
-          long bytes = requestBytes(change.key(), change.target());
-          if (!fitsOneTransaction(batch.size() + 1L, batchBytes + bytes)) {
+          long bytes = TxnLimits.guardedBytes(change.key(), change.target());
+          if (!isAtomic && !TxnLimits.DEFAULT.holds(batch.size() + 1L, batchBytes + bytes)) {
             commit();
             progress.accept(written + conflicts);
           }
@@ -133,13 +121,27 @@ public final class Revert {
     return isAtomic;
   }
 
+  /** Whether one condition on the whole range replaces those on the changed keys. */
+  boolean guardsRange() {
+    return rangeGuard() != null;
+  }
+
+  private @Nullable RangeGuard rangeGuard() {
+    return isAtomic ? plan.rangeGuard() : null;
+  }
+
   /** Each failed attempt removes at least one key from the batch. */
   private synchronized void commit() {
+    RangeGuard guard = rangeGuard();
     while (!batch.isEmpty() && !isStopped) {
-      TxnResult result = client.txn(transaction());
+      TxnResult result = client.txn(guard == null ? transaction() : guard.transaction(writes()));
       if (result.succeeded()) {
         indexes.add(result.index());
         written += batch.size();
+        batch.clear();
+      } else if (guard != null) {
+        conflicts++;
+        onConflict.accept(guard.prefix());
         batch.clear();
       } else {
         List<Change> rest = withoutConflicts(result);
@@ -150,21 +152,30 @@ public final class Revert {
     batchBytes = 0;
   }
 
+  private List<TxnOperation> writes() {
+    List<TxnOperation> writes = new ArrayList<>();
+    for (Change change : batch) {
+      KvValue value = change.target();
+      writes.add(
+          value == null
+              ? TxnOperation.delete(change.key())
+              : TxnOperation.put(change.key(), value));
+    }
+    return writes;
+  }
+
   private Txn transaction() {
     List<Compare> guards = new ArrayList<>();
-    List<TxnOperation> writes = new ArrayList<>();
     List<TxnOperation> reads = new ArrayList<>();
     for (Change change : batch) {
       String key = change.key();
-      KvValue value = change.target();
       guards.add(Compare.modIndex(key, change.modIndex()));
-      writes.add(value == null ? TxnOperation.delete(key) : TxnOperation.put(key, value));
       reads.add(
           new TxnOperation.Read(
               KeyRange.key(key), 0, PageRequest.Order.ASCENDING, TxnOperation.Content.KEYS, 0));
     }
     // A single key needs no read, and the largest key and value leave no room for one.
-    return new Txn(guards, writes, batch.size() == 1 ? List.of() : reads);
+    return new Txn(guards, writes(), batch.size() == 1 ? List.of() : reads);
   }
 
   private List<Change> withoutConflicts(TxnResult failed) {
@@ -174,7 +185,7 @@ public final class Revert {
         rest.add(batch.get(i));
       } else {
         conflicts++;
-        onConflict.accept(batch.get(i));
+        onConflict.accept(batch.get(i).key());
       }
     }
     return rest;

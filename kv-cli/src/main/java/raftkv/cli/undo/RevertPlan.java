@@ -18,6 +18,7 @@ import java.util.Iterator;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.ClusterLimits;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvClient;
@@ -45,6 +46,11 @@ public final class RevertPlan implements AutoCloseable {
   private final long[] counts = new long[Action.values().length];
   private long requestBytes;
   private boolean replacesLeased;
+  private boolean deletes = true;
+  private boolean maySplit = true;
+  private @Nullable RangeGuard rangeGuard;
+  private TxnLimits limits = TxnLimits.DEFAULT;
+  private long currentKeys;
 
   /** What happens to a key. */
   public enum Action {
@@ -104,6 +110,29 @@ public final class RevertPlan implements AutoCloseable {
     replacesLeased = true;
   }
 
+  /** Keeps the keys that the target lacks. Called before {@link #compare}. */
+  public void keepOtherKeys() {
+    deletes = false;
+  }
+
+  /** Adds a {@link RangeGuard} for the current state's index. Called before {@link #compare}. */
+  public void guardPrefix(String prefix, long index) {
+    rangeGuard = new RangeGuard(prefix, index);
+  }
+
+  @Nullable RangeGuard rangeGuard() {
+    return rangeGuard;
+  }
+
+  /** Lets an atomic plan fail on a full store, instead of writing its deletes first. */
+  public void neverSplit() {
+    maySplit = false;
+  }
+
+  boolean maySplit() {
+    return maySplit;
+  }
+
   /** Returns the cluster's state after an index, which is read one page at a time. */
   public static State stateAt(KvClient client, KeyRange keys, long index) {
     return new State() {
@@ -148,12 +177,15 @@ public final class RevertPlan implements AutoCloseable {
   }
 
   private void add(@Nullable KvEntry found, @Nullable KvEntry wanted) {
+    currentKeys += found == null ? 0 : 1;
     if (found != null && wanted != null) {
       if (!found.value().equals(wanted.value()) || found.leaseId() != wanted.leaseId()) {
         boolean isLeased = (found.leaseId() != 0 && !replacesLeased) || wanted.leaseId() != 0;
         add(isLeased ? Action.SKIP : Action.UPDATE, found.key(), found, wanted.value());
+      } else if (rangeGuard != null) {
+        rangeGuard.addUnchanged(found);
       }
-    } else if (found != null) {
+    } else if (found != null && deletes) {
       add(found.leaseId() != 0 ? Action.SKIP : Action.DELETE, found.key(), found, null);
     } else if (wanted != null) {
       add(wanted.leaseId() != 0 ? Action.SKIP : Action.CREATE, wanted.key(), null, wanted.value());
@@ -162,7 +194,12 @@ public final class RevertPlan implements AutoCloseable {
 
   private void add(Action action, String key, @Nullable KvEntry found, @Nullable KvValue target) {
     counts[action.ordinal()]++;
-    requestBytes += action == Action.SKIP ? 0 : Revert.requestBytes(key, target);
+    if (action != Action.SKIP) {
+      requestBytes += TxnLimits.guardedBytes(key, target);
+      if (rangeGuard != null) {
+        rangeGuard.addWrite(key, target);
+      }
+    }
     try {
       out.writeByte(action.ordinal());
       writeBytes(Keys.toBytes(key));
@@ -222,9 +259,27 @@ public final class RevertPlan implements AutoCloseable {
     return count(Action.CREATE) + count(Action.UPDATE) + count(Action.DELETE);
   }
 
+  /** Asks the cluster for its limits, if they matter. Called after {@link #compare}. */
+  public void readLimits(KvClient client) {
+    if (!isAtomic()) {
+      limits = TxnLimits.of(ClusterLimits.read(client));
+    }
+  }
+
+  /** Returns the limit that one transaction of all writes would exceed, or null. */
+  public @Nullable String exceededLimit() {
+    if (rangeGuard == null) {
+      // Each key is compared, and then deleted or read.
+      return limits.exceeded(writes(), requestBytes, 2 * writes());
+    }
+    return writes() == 0
+        ? null
+        : rangeGuard.exceeded(limits, writes(), currentKeys + count(Action.DELETE));
+  }
+
   /** Whether all writes fit one transaction. */
   public boolean isAtomic() {
-    return Revert.fitsOneTransaction(writes(), requestBytes);
+    return exceededLimit() == null;
   }
 
   @Override

@@ -1,0 +1,90 @@
+package raftkv.cli.sync;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import raftkv.cli.common.Input;
+import raftkv.cli.common.Utf8;
+
+/** Reads a folder: each file's relative path is a key, and its bytes are the value. */
+final class FolderReader {
+  /** The files of a mounted ConfigMap are links through this one, which each update replaces. */
+  private static final String CONFIG_MAP_LINK = "..data";
+
+  private final Path root;
+  private final Source source;
+
+  /** The real paths of the folders that are being read. */
+  private final Set<Path> ancestors = new HashSet<>();
+
+  private long nodes;
+
+  private FolderReader(Path root, Source source) {
+    this.root = root;
+    this.source = source;
+  }
+
+  static void read(Path folder, Source source) throws IOException {
+    FolderReader reader = new FolderReader(folder.toRealPath(), source);
+    Path version = reader.version();
+    reader.addFolder(reader.root, "");
+    if (!version.equals(reader.version())) {
+      throw source.mistake("it was updated while it was read: repeat the sync");
+    }
+  }
+
+  private Path version() throws IOException {
+    Path link = root.resolve(CONFIG_MAP_LINK);
+    return Files.isSymbolicLink(link) ? Files.readSymbolicLink(link) : root;
+  }
+
+  private void addFolder(Path folder, String path) throws IOException {
+    if (!ancestors.add(folder)) {
+      throw source.mistake("the link '" + path + "' loops: remove it");
+    }
+    try (DirectoryStream<Path> children = Files.newDirectoryStream(folder)) {
+      for (Path child : children) {
+        source.checkNode(Source.NO_LINE, ancestors.size(), ++nodes);
+        String name = child.getFileName().toString();
+        if (!name.startsWith(".")) {
+          add(child, path + name);
+        }
+      }
+    } catch (DirectoryIteratorException failed) {
+      throw new IOException(failed.getMessage(), failed);
+    }
+    ancestors.remove(folder);
+  }
+
+  private void add(Path child, String key) throws IOException {
+    if (key.indexOf('\ufffd') >= 0) {
+      throw source.mistake("the name '" + key + "' is not UTF-8: rename it");
+    }
+    Path real = resolve(child, key);
+    if (Files.isDirectory(real)) {
+      addFolder(real, key + "/");
+    } else if (Files.isRegularFile(real)) {
+      try (InputStream in = Input.of(real)) {
+        source.add(Source.NO_LINE, key, Utf8.value(Input.all(in, child.toString())), false);
+      }
+    } else {
+      throw source.mistake("'" + key + "' is not a regular file: remove it");
+    }
+  }
+
+  private Path resolve(Path child, String key) throws IOException {
+    if (Files.isSymbolicLink(child) && !Files.exists(child)) {
+      throw source.mistake("the link '" + key + "' dangles or loops: remove it");
+    }
+    Path real = child.toRealPath();
+    if (!real.startsWith(root)) {
+      throw source.mistake("the link '" + key + "' leaves the folder: replace it by a copy");
+    }
+    return real;
+  }
+}

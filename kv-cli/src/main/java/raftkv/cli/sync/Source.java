@@ -1,0 +1,156 @@
+package raftkv.cli.sync;
+
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.CommandText;
+import raftkv.cli.common.UsageError;
+import raftkv.cli.load.ConfigFormat;
+import raftkv.cli.load.LoadEntry;
+import raftkv.cli.undo.ExportedState;
+import raftkv.cli.undo.RevertPlan;
+import raftkv.client.Keys;
+import raftkv.client.KvEntry;
+import raftkv.client.KvValue;
+
+/** The entries that a reader has found, by their names below the prefix. It enforces the limits. */
+final class Source {
+  /** Of nested maps, lists and folders. */
+  static final int MAX_DEPTH = 64;
+
+  /** Of values, maps, lists and folders. It bounds the work on those that yield no key. */
+  static final int MAX_NODES = 2 * ConfigFormat.MAX_KEYS;
+
+  /** For a mistake that is not in one line. */
+  static final long NO_LINE = 0;
+
+  private final String name;
+  private final String prefix;
+  private final LoadEntry.Limits limits;
+  private final Consumer<String> warnings;
+  private final TreeMap<byte[], Value> entries = new TreeMap<>(Arrays::compareUnsigned);
+  private long bytes;
+
+  private record Value(KvValue value, long line, boolean isLeased) {}
+
+  Source(String name, String prefix, LoadEntry.Limits limits, Consumer<String> warnings) {
+    this.name = name;
+    this.prefix = prefix;
+    this.limits = limits;
+    this.warnings = warnings;
+  }
+
+  String name() {
+    return name;
+  }
+
+  int size() {
+    return entries.size();
+  }
+
+  /** Adds an entry, and refuses a second one with its key. */
+  void add(long line, String key, KvValue value, boolean isLeased) {
+    Value earlier = put(key, new Value(value, line, isLeased));
+    if (earlier != null) {
+      throw collision(line, key, earlier.line());
+    }
+  }
+
+  /** Adds an entry, for a format in which the last one with a key wins. */
+  void set(long line, String key, KvValue value) {
+    var unused = put(key, new Value(value, line, false));
+  }
+
+  @Nullable KvValue get(String key) {
+    Value found = entries.get(Keys.toBytes(key));
+    return found == null ? null : found.value();
+  }
+
+  private @Nullable Value put(String key, Value value) {
+    byte[] keyBytes = Keys.toBytes(key);
+    byte[] valueBytes = value.value().toBytes();
+    try {
+      LoadEntry.checkSizes(Keys.toBytes(prefix + key), valueBytes, limits);
+    } catch (UsageError tooLarge) {
+      throw mistake(value.line(), "shorten '" + key + "': " + tooLarge.getMessage());
+    }
+    Value earlier = entries.put(keyBytes, value);
+    bytes += keyBytes.length + valueBytes.length;
+    checkLimit(value.line(), entries.size(), ConfigFormat.MAX_KEYS, "keys");
+    checkLimit(value.line(), bytes, ConfigFormat.MAX_BYTES, "bytes of keys and values");
+    return earlier;
+  }
+
+  /** Returns a key of another store without its old prefix. */
+  String strip(long line, String key, String old) {
+    if (!old.isEmpty() && !old.endsWith("/")) {
+      throw mistake(
+          line, "the old prefix must end in /: use --strip-prefix " + CommandText.word(old + "/"));
+    }
+    if (!key.startsWith(old)) {
+      throw mistake(
+          line,
+          "'"
+              + key
+              + "' is not under '"
+              + old
+              + "': export only that prefix, or change --strip-prefix");
+    }
+    return key.substring(old.length());
+  }
+
+  /** Checks the depth of a node, and the number of nodes so far. */
+  void checkNode(long line, int depth, long nodes) {
+    checkLimit(line, depth, MAX_DEPTH, "levels of nesting");
+    checkLimit(line, nodes, MAX_NODES, "values, lists, maps or folders");
+  }
+
+  void checkLimit(long line, long amount, long limit, String unit) {
+    if (amount > limit) {
+      throw mistake(
+          line,
+          "more than " + limit + " " + unit + ": split the source, or use 'load' for bulk data");
+    }
+  }
+
+  /** An empty source usually means that the command that produced it has failed. */
+  void checkNotEmpty() {
+    if (entries.values().stream().allMatch(Value::isLeased)) {
+      String what = entries.isEmpty() ? "it has no keys" : "it has only keys with a lease";
+      throw mistake(what + ": check it, or use 'del --prefix' to empty a prefix");
+    }
+  }
+
+  UsageError collision(long line, String key, long earlierLine) {
+    return mistake(
+        line, "'" + key + "' is also set in line " + earlierLine + ": remove or rename one");
+  }
+
+  UsageError mistake(String what) {
+    return mistake(NO_LINE, what);
+  }
+
+  UsageError mistake(long line, String what) {
+    return new UsageError((line == NO_LINE ? "" : "line " + line + " of ") + name + ": " + what);
+  }
+
+  void warn(String message) {
+    warnings.accept(message);
+  }
+
+  /** Returns the entries under the prefix, as the target of a plan. */
+  RevertPlan.State state() {
+    Iterator<Map.Entry<byte[], Value>> rest = entries.entrySet().iterator();
+    return () -> {
+      if (!rest.hasNext()) {
+        return null;
+      }
+      Map.Entry<byte[], Value> next = rest.next();
+      long lease = next.getValue().isLeased() ? ExportedState.SOME_LEASE : 0;
+      return new KvEntry(prefix + Keys.of(next.getKey()), next.getValue().value(), 0, 0, 0, lease);
+    };
+  }
+}
