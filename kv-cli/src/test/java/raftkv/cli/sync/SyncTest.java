@@ -1,0 +1,325 @@
+package raftkv.cli.sync;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.cli.CallFixture.Call;
+import raftkv.cli.Cli;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Terminal;
+import raftkv.client.KeyRange;
+import raftkv.client.KvCache;
+import raftkv.client.KvEntry;
+import raftkv.client.PageRequest;
+import raftkv.client.ReadMode;
+import raftkv.client.Txn;
+import raftkv.client.TxnOperation;
+import raftkv.testing.KvCluster;
+
+/** The commands sync and export --format, on a real node. */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class SyncTest {
+  private static final String SYNC = "sync app/ --from - --format env";
+  private static final Map<String, String> BEFORE = Map.of("a", "1", "b", "2");
+  private static KvCluster cluster;
+
+  @BeforeAll
+  static void start() {
+    cluster = KvCluster.start(1);
+  }
+
+  @AfterAll
+  static void stop() {
+    cluster.close();
+  }
+
+  @BeforeEach
+  void reset() {
+    run("limits --txn-ops 128 --data-quota 0", "");
+    cluster.client().deleteRange(KeyRange.all());
+    BEFORE.forEach((name, value) -> cluster.client().put("app/" + name, value));
+  }
+
+  @Test
+  void writesOnlyDifferencesAndCanBeUndone() {
+    KvEntry unchanged = cluster.client().get("app/a").entry();
+    assertThat(run(SYNC + " --dry-run --diff", "a=1\nc=3").out())
+        .startsWith("delete\tapp/b\n  -2\ncreate\tapp/c\n  +3\n");
+    assertThat(stored()).isEqualTo(BEFORE);
+
+    Call sync = run(SYNC, "a=1\nc=3");
+
+    assertThat(stored()).isEqualTo(Map.of("a", "1", "c", "3"));
+    assertThat(cluster.client().get("app/a").entry()).isEqualTo(unchanged);
+    assertThat(run(SYNC, "a=1\nc=3").out()).isEqualTo("nothing to sync\n");
+    run(sync.err().split("to undo: kv-cli ", 2)[1].strip(), "");
+    assertThat(stored()).isEqualTo(BEFORE);
+  }
+
+  @Test
+  void badInputWritesNothing() {
+    assertThat(call(SYNC, "a=5\nb").code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call(SYNC, "").code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call(SYNC, "a=" + "x".repeat((3 << 19) + 1)).err()).contains("line 1 of stdin");
+    assertThat(call(SYNC.replace("app/", "app"), "a=5").err()).contains("ends in /");
+    assertThat(stored()).isEqualTo(BEFORE);
+  }
+
+  @Test
+  void leasedKeysAreNeitherChangedNorPromoted() {
+    run("put app/held x --ttl 1h", "");
+
+    run(SYNC, "a=1");
+    run("sync copy/ --from -", run("export app/", "").out());
+
+    assertThat(stored()).containsOnlyKeys("a", "held");
+    assertThat(stored(cluster, "copy/")).containsOnlyKeys("a");
+    run(SYNC + " --replace-leased", "held=y");
+    assertThat(stored()).isEqualTo(Map.of("held", "y"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', 1, {b=2}", "' --yes', 0, {a=1}"})
+  void twoSyncsThatOnlyDeleteLeaveOneSource(String option, int code, String result) {
+    AtomicInteger plans = new AtomicInteger();
+    Call late =
+        call(
+            cluster,
+            SYNC + option,
+            "a=1",
+            () -> {
+              if (plans.incrementAndGet() == 1) {
+                run(SYNC, "b=2");
+              }
+            });
+
+    assertThat(late.code()).isEqualTo(code);
+    assertThat(late.out()).contains("conflict\tapp/\n");
+    assertThat(stored()).hasToString(result);
+  }
+
+  @Test
+  void busyPrefixDefeatsEveryPlanUnlessItsKeysAreKept() {
+    AtomicInteger plans = new AtomicInteger();
+    Runnable writer = () -> cluster.client().put("app/b", "v" + plans.incrementAndGet());
+
+    assertThat(call(cluster, SYNC + " --yes", "a=5", writer).code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "v" + SyncCommand.MAX_PLANS));
+    assertThat(call(cluster, SYNC + " --keep", "a=5", writer).code()).isZero();
+    assertThat(stored()).containsEntry("a", "5").containsKey("b");
+  }
+
+  @Test
+  void oneTransactionHoldsWhatTheClusterAllows() {
+    run(SYNC, variables(128));
+    // With the rewritten key, 128 deletes are one write too many.
+    Call refused = call(SYNC, variables(0));
+    assertThat(refused.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(refused.err()).contains("'kv-cli limits --txn-ops 129'", "--non-atomic");
+    assertThat(stored()).hasSize(130);
+    assertThat(run(SYNC + " --non-atomic", variables(300)).err()).contains("not atomically");
+    assertThat(stored()).hasSize(302);
+
+    run("limits --txn-ops 600", "");
+    Call sync = run(SYNC, variables(900));
+    Call undo = run(sync.err().split("to undo: kv-cli ", 2)[1].strip(), "");
+
+    assertThat(sync.out()).contains("600 keys synced at index");
+    assertThat(undo.out()).contains("600 keys reverted at index");
+  }
+
+  @Test
+  void fullStoreLosesNoKey() {
+    String large = "x".repeat(1 << 20);
+    cluster.client().put("other", large);
+    run("limits --data-quota 1MiB", "");
+
+    assertThat(call(SYNC, "c=" + large).err()).contains("STORE_FULL");
+    assertThat(stored()).isEqualTo(BEFORE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"env,1", "json,2", "properties,3", "export,4"})
+  void syncReadsWhatExportWrites(String format, long seed) {
+    Random random = new Random(seed);
+    String alphabet = "an0u \t\r\n\f\\\\\"$(){}#!=:/*~é😀\u00a0\u0085\u2028\ufeff\001";
+    boolean isEnv = format.equals("env");
+    for (int round = 0; round < 8; round++) {
+      String characters = alphabet + (!isEnv ? "'`\0" : round % 2 == 0 ? "'" : "`");
+      List<TxnOperation> puts = new ArrayList<>();
+      for (int i = 0; i < 60; i++) {
+        String name = text(random, isEnv ? "aZ_" : characters) + "k" + i;
+        String value = text(random, characters);
+        boolean isUnquotable = isEnv && value.contains("`") && value.endsWith("\\");
+        puts.add(TxnOperation.put("from/" + name, isUnquotable ? value + "." : value));
+      }
+      cluster.client().deleteRange(KeyRange.prefix("from/"));
+      cluster.client().txn(new Txn(List.of(), puts, List.of()));
+      String option = format.equals("export") ? "" : " --format " + format;
+
+      run("sync app/ --from -" + option, run("export from/" + option, "").out());
+
+      assertThat(stored()).hasSize(60).isEqualTo(stored(cluster, "from/"));
+    }
+  }
+
+  @Test
+  void exportReadsAnEarlierState() {
+    long index = cluster.client().put("app/db/max-size.x", "it's").modIndex();
+    run(SYNC, "z=1");
+
+    assertThat(run("export app/ --format env --at " + index, "").out())
+        .isEqualTo("a=1\nb=2\ndb_max_size_x=\"it's\"\n");
+    assertThat(call("export none/ --format json", "").code()).isEqualTo(ExitCode.NOT_MET);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      quoteCharacter = '"',
+      value = {
+        "env,x/y 1,both be x_y",
+        "env,z;z 1,valid name",
+        "env,z '`,quoting",
+        "env,z \\x00,NUL",
+        "json,z \\xff,UTF-8",
+        "properties,\\xff 1,UTF-8"
+      })
+  void exportPrintsNothingIfTheFormatCannotHoldIt(String format, String line, String cause) {
+    run("load - --add-prefix app/", "x.y 1\n" + line);
+
+    Call export = call("export app/ --format " + format, "");
+
+    assertThat(export.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(export.err()).contains(cause);
+    assertThat(export.out()).isEmpty();
+  }
+
+  @Test
+  @Tag("long")
+  void readersSeeOnlyWholeSourcesBesideTwoWritersAndAFailover() {
+    List<Map<String, String>> sources =
+        List.of(BEFORE, Map.of("a", "1"), Map.of("b", "2"), Map.of("a", "3", "b", "4", "c", "5"));
+    Set<Map<String, String>> cached = ConcurrentHashMap.newKeySet();
+    AtomicInteger deploys = new AtomicInteger();
+    try (KvCluster three = KvCluster.start(3)) {
+      call(three, SYNC, variables(0), () -> {});
+      try (KvCache cache = three.client().cache("app/")) {
+        cache.addListener((view, changes) -> cached.add(byName(view, "app/")));
+        Runnable writer =
+            () -> {
+              for (int n = deploys.incrementAndGet(); n <= 100; n = deploys.incrementAndGet()) {
+                if (n == 50) {
+                  three.kill(three.leader());
+                }
+                String file =
+                    sources.get(n % sources.size()).entrySet().stream()
+                        .map(Object::toString)
+                        .collect(Collectors.joining("\n"));
+                Call sync = call(three, SYNC + " --yes", file, () -> {});
+                assertThat(sync.code()).as(sync.err()).isIn(ExitCode.DONE, ExitCode.NOT_MET);
+              }
+            };
+        CompletableFuture<Void> both =
+            CompletableFuture.allOf(
+                CompletableFuture.runAsync(writer), CompletableFuture.runAsync(writer));
+        while (!both.isDone()) {
+          assertThat(stored(three, "app/")).isIn(sources);
+        }
+        both.join();
+      }
+    }
+    assertThat(cached).hasSameElementsAs(sources);
+  }
+
+  private static String text(Random random, String alphabet) {
+    int[] all = alphabet.codePoints().toArray();
+    return random
+        .ints(random.nextInt(9), 0, all.length)
+        .mapToObj(i -> Character.toString(all[i]))
+        .collect(Collectors.joining());
+  }
+
+  /** The keys that the prefix starts with, and more. */
+  private static String variables(int more) {
+    return IntStream.range(0, more)
+        .mapToObj(i -> "k" + i + "=v\n")
+        .collect(Collectors.joining("", "a=1\nb=2\n", ""));
+  }
+
+  private static Call run(String command, String stdin) {
+    Call call = call(command, stdin);
+    assertThat(call.code()).as(call.err()).isZero();
+    return call;
+  }
+
+  private static Call call(String command, String stdin) {
+    return call(cluster, command, stdin, () -> {});
+  }
+
+  /** Runs a command, and an action between each plan and its transaction. */
+  private static Call call(KvCluster at, String command, String stdin, Runnable afterPlan) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err =
+        new ByteArrayOutputStream() {
+          private int seen;
+
+          @Override
+          public void flush() {
+            String text = toString(UTF_8);
+            if (text.indexOf("in one transaction", seen) >= 0) {
+              seen = text.length();
+              afterPlan.run();
+            }
+          }
+        };
+    Terminal terminal =
+        new Terminal(
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            new ByteArrayInputStream(stdin.getBytes(UTF_8)),
+            Map.of("KV_ENDPOINTS", String.join(",", at.endpoints()), "KV_TIMEOUT", "30s"),
+            () -> false);
+    int code = new Cli(terminal).run(command.split(" "));
+    return new Call(code, ByteString.copyFrom(out.toByteArray()), err.toString(UTF_8));
+  }
+
+  private static Map<String, String> stored() {
+    return stored(cluster, "app/");
+  }
+
+  private static Map<String, String> stored(KvCluster at, String prefix) {
+    return byName(
+        at.client().list(PageRequest.of(prefix).withSize(1_000), ReadMode.LINEARIZABLE).entries(),
+        prefix);
+  }
+
+  private static Map<String, String> byName(Iterable<KvEntry> entries, String prefix) {
+    Map<String, String> values = new TreeMap<>();
+    entries.forEach(
+        entry -> values.put(entry.key().substring(prefix.length()), entry.value().toText()));
+    return values;
+  }
+}
