@@ -15,7 +15,7 @@ import raftkv.cli.common.UsageError;
 @Command(
     name = "load",
     description = {
-      "Load entries from a file.",
+      "Load bulk data from a file; for configuration, use 'sync'.",
       "One entry per line: key, one space or tab, value; or the output of 'export'."
           + " Escapes: \\t \\n \\r \\s (space) \\\\ \\xHH (any byte). The file is UTF-8. Empty"
           + " lines are skipped, comments are not. If any line is invalid, nothing is stored (exit"

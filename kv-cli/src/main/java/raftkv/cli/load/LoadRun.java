@@ -1,6 +1,8 @@
 package raftkv.cli.load;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,6 +64,7 @@ public final class LoadRun {
     if (clientId == null && sessionStart != null) {
       throw new UsageError("--session-start requires --client-id");
     }
+    pointToSync();
     StatusResponse status;
     try {
       status = anyStatus(root.client(ENTRY_TIMEOUT, CallStyle.PIPELINE).cluster());
@@ -89,6 +92,28 @@ public final class LoadRun {
       }
       return load(file, facts, identity, orElse(said.getSessionWindow(), DEFAULT_WINDOW));
     }
+  }
+
+  /** Other files are recognized by their lines: see {@link OtherFormat}. */
+  private void pointToSync() {
+    if (ConfigFormat.ofName(name) != null || Files.isDirectory(Path.of(name))) {
+      String prefix =
+          options.keyPrefix().endsWith("/") ? CommandText.word(prefixArgument()) : "PREFIX/";
+      String command =
+          CommandText.kvCli(root)
+              + (root.escapesKeys() ? " --escape-keys" : "")
+              + " sync "
+              + prefix
+              + " "
+              + CommandText.option("--from", name);
+      root.terminal()
+          .message(
+              "kv-cli: to deploy configuration in one transaction, try: " + command + " --dry-run");
+    }
+  }
+
+  private String prefixArgument() {
+    return root.escapesKeys() ? Escapes.ofKey(options.keyPrefix()) : options.keyPrefix();
   }
 
   /** Checks all lines, and prints the warnings. */
@@ -174,7 +199,7 @@ public final class LoadRun {
   }
 
   private String resumeOptions(LoadIdentity identity) {
-    String prefix = root.escapesKeys() ? Escapes.ofKey(options.keyPrefix()) : options.keyPrefix();
+    String prefix = prefixArgument();
     return options.style().option
         + (prefix.isEmpty() ? "" : CommandText.option("--add-prefix", prefix) + " ")
         + CommandText.option("--client-id", identity.clientId());

@@ -1,5 +1,6 @@
 package raftkv.cli.load;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -63,10 +64,7 @@ public final class LoadUndo {
       return null;
     }
     String target = "--to " + indexBefore + options;
-    if (byFolder.size() > MAX_COMMANDS) {
-      return CommandText.revert(root, all, target);
-    }
-    return byFolder.values().stream()
+    return ranges().stream()
         .map(keys -> CommandText.revert(root, keys, target))
         .collect(Collectors.joining(" && "));
   }
@@ -79,7 +77,9 @@ public final class LoadUndo {
     }
     root.terminal().out().flush();
     root.terminal().message("kv-cli: to undo: " + command);
-    if (coversPrefix()) {
+    if (ranges().stream().anyMatch(CommandText::isWholeStore)) {
+      root.terminal().message(CommandText.DRY_RUN_ADVICE);
+    } else if (coversPrefix()) {
       root.terminal()
           .message("  That also takes back others' writes under the prefix: try --dry-run first.");
     }
@@ -88,8 +88,13 @@ public final class LoadUndo {
 
   /** Whether the command also reverts keys that the file does not have. */
   synchronized boolean coversPrefix() {
-    return byFolder.size() > MAX_COMMANDS
-        || byFolder.values().stream().anyMatch(KeyRange.Prefix.class::isInstance);
+    return ranges().stream().anyMatch(KeyRange.Prefix.class::isInstance);
+  }
+
+  private List<KeyRange> ranges() {
+    return all != null && byFolder.size() > MAX_COMMANDS
+        ? List.of(all)
+        : List.copyOf(byFolder.values());
   }
 
   private static KeyRange union(KeyRange one, KeyRange other) {

@@ -28,13 +28,16 @@ enum OtherFormat {
   COMMENT("a comment", "comments are not skipped: remove them first", "#|//|;"),
   JSON(
       "JSON",
-      "an entry is a key, a space and a value: see docs/recipes.md",
+      "an entry is a key, a space and a value; 'kv-cli sync' reads JSON",
       "[\\[{}\\]][^\\t]*( |$)"),
   ASSIGNMENT(
       "KEY=VALUE",
-      "a space ends the key, not =; docs/recipes.md converts a .env file",
+      "a space ends the key, not =; 'kv-cli sync' reads .env files",
       "(?!\\\\)(export |set )?[^ \\t=]+( =|\\t=[ \\t]|=[^ \\t]*( |$))"),
-  YAML("YAML", "separate key and value with only a space", "---|- |(?!\\\\)[^ \\t]+( : |:( |$))"),
+  YAML(
+      "YAML",
+      "separate key and value with only a space; 'kv-cli sync' reads YAML",
+      "---|- |(?!\\\\)[^ \\t]+( : |:( |$))"),
   CSV("CSV", "separate key and value with a space or tab", "[^ \\t,;]+[,;][^ \\t]*( |$)"),
   QUOTES(
       "quoted text",
@@ -54,10 +57,12 @@ enum OtherFormat {
       "the first space, = or : ends the key, and only # and ! start a comment",
       "\\s*+(;|//|[\\[{\"']|(?!(\\\\.|[^\\s=:\\\\])++\\s*[=:]))"),
   QUOTED_PROPERTY(
-      "a quoted value", "the quotes become part of it", "[^=:]*[=:]\\s*([\"']).*\\1\\s*$"),
+      "a quoted value",
+      "the quotes become part of it; 'kv-cli sync' reads .env files",
+      "[^=:]*[=:]\\s*([\"']).*\\1\\s*$"),
   SECTION(
       "a section of nested YAML",
-      "nesting is ignored: give each key its full name",
+      "nesting is ignored: give each key its full name; 'kv-cli sync' reads YAML",
       "[^=:]*:\\s*$"),
   PROPERTY_SUFFIX(
       "a value with a trailing comment or whitespace",

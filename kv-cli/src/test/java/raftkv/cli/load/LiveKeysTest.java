@@ -3,6 +3,9 @@ package raftkv.cli.load;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -14,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -149,6 +153,42 @@ class LiveKeysTest {
     assertThat(after("to undo: ", load).split(" && ")).hasSize(isOne ? 1 : folders);
     assertThat(load.err().contains("others' writes")).isEqualTo(isOne);
     undo(load);
+    assertThat(stored()).isEqualTo(BEFORE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "load -, ''",
+    "put --from -, ''",
+    "load --add-prefix / -, /",
+    "del --yes --prefix=, ''"
+  })
+  void undoOfTheWholeStoreOnlyShowsItsPlan(String command, String root) {
+    Call change = call(command, lines("", LoadUndo.MAX_COMMANDS + 1));
+    cluster.client().put(root + "theirs", "new");
+    Map<String, String> changed = stored();
+
+    undo(change);
+
+    assertThat(stored()).isEqualTo(changed);
+    assertThat(change.err()).contains("omit --dry-run");
+    call("shell", after("to undo: kv-cli ", change).replace(" --dry-run", ""));
+    assertThat(stored()).isEqualTo(BEFORE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"A=1", "{\n  \"a\": 1\n}", "db:\n  host: x"})
+  void configurationPointsToSync(String file) {
+    assertThat(call("load - --dry-run", file).err()).contains("'kv-cli sync' reads");
+  }
+
+  @Test
+  void advisedSyncReadsTheFile(@TempDir Path directory) throws IOException {
+    Path file = Files.writeString(directory.resolve(".env"), "#\nhost=db2\n");
+
+    String advice = after("try: kv-cli ", call("load --add-prefix app/ " + file, ""));
+
+    assertThat(call("shell", advice).out()).contains("update\tapp/host");
     assertThat(stored()).isEqualTo(BEFORE);
   }
 
