@@ -7,6 +7,7 @@ import java.util.HexFormat;
 import java.util.List;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.Pages;
@@ -88,9 +89,13 @@ final class ConfigExport {
     } catch (UsageError unfit) {
       throw new UsageError("cannot export '" + entry.key() + "': " + unfit.getMessage());
     }
+    int length = line.getBytes(StandardCharsets.UTF_8).length;
+    if (length > Input.MAX_BYTES) {
+      throw new UsageError("'" + entry.key() + "' is too long with its escapes: " + USE_LOSSLESS);
+    }
     lines.add(line);
     leased += entry.leaseId() == 0 ? 0 : 1;
-    bytes += line.getBytes(StandardCharsets.UTF_8).length + ",\n".length();
+    bytes += length + ",\n".length();
     if (lines.size() > ConfigFormat.MAX_KEYS || bytes + "{\n}".length() > ConfigFormat.MAX_BYTES) {
       throw new UsageError(
           ("a configuration file has at most " + ConfigFormat.MAX_KEYS + " keys and ")

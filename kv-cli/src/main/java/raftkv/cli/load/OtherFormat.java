@@ -57,9 +57,7 @@ enum OtherFormat {
       "the first space, = or : ends the key, and only # and ! start a comment",
       "\\s*+(;|//|[\\[{\"']|(?!(\\\\.|[^\\s=:\\\\])++\\s*[=:]))"),
   QUOTED_PROPERTY(
-      "a quoted value",
-      "the quotes become part of it; 'kv-cli sync' reads .env files",
-      "[^=:]*[=:]\\s*([\"']).*\\1\\s*$"),
+      "a quoted value", "the quotes become part of it", "[^=:]*[=:]\\s*([\"']).*\\1\\s*$"),
   SECTION(
       "a section of nested YAML",
       "nesting is ignored: give each key its full name; 'kv-cli sync' reads YAML",

@@ -53,6 +53,10 @@ final class LineFormats {
   }
 
   private static LoadFile.Lines lines(SourceText text, Source source, LoadEntry.Style style) {
-    return new LoadFile.Lines(text.stream(), source.name(), style, LoadEntry.Limits.LARGEST);
+    // The line of an export must hold any value. That of a property takes several times its size to
+    // parse.
+    LoadEntry.Limits limits =
+        style == LoadEntry.Style.ESCAPED ? LoadEntry.Limits.LARGEST : LoadEntry.Limits.NONE;
+    return new LoadFile.Lines(text.stream(), source.name(), style, limits);
   }
 }

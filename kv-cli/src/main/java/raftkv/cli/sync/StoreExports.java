@@ -35,7 +35,7 @@ final class StoreExports {
     if ((first.has("key") && first.has("value")) || (first.has("Key") && first.has("Flags"))) {
       throw source.mistake(
           1,
-          "it looks like data from Consul: use --format consul and --strip-prefix, with " + CONSUL);
+          "it looks like data from Consul: use --format consul and --strip-prefix; if it is not, put the list under a name");
     }
     if (document.get("header").has("cluster_id")
         || document.get("kvs").get("0").has("mod_revision")) {

@@ -1,7 +1,9 @@
 package raftkv.cli.sync;
 
 import java.io.BufferedReader;
+import java.io.FilterReader;
 import java.io.IOException;
+import java.io.Reader;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -23,6 +25,8 @@ import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.parser.Parser;
 import org.yaml.snakeyaml.parser.ParserImpl;
 import org.yaml.snakeyaml.reader.StreamReader;
+import raftkv.cli.common.Input;
+import raftkv.cli.common.InvisibleCharacters;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.load.ConfigFormat;
 
@@ -42,30 +46,51 @@ final class YamlTree {
           "!|" + Pattern.quote(Tag.PREFIX) + "(str|int|float|bool|null|timestamp|seq|map|merge)");
 
   private final Source source;
+  private final StreamReader in;
   private final Parser parser;
   private final Map<String, Tree> anchors = new HashMap<>();
   private long nodes;
 
-  private YamlTree(Parser parser, Source source) {
-    this.parser = parser;
+  /** The characters read since the last value began, in {@link #lastLine}. */
+  private long pending;
+
+  private int lastLine = 1;
+
+  private YamlTree(SourceText text, Source source) {
+    LoaderOptions options = new LoaderOptions();
+    options.setCodePointLimit(ConfigFormat.MAX_BYTES);
     this.source = source;
+    this.in = new StreamReader(new ValueLimit(text.reader()));
+    this.parser = new ParserImpl(in, options);
+  }
+
+  /** SnakeYAML collects a whole scalar before it reports it, in several times its size. */
+  private final class ValueLimit extends FilterReader {
+    ValueLimit(Reader text) {
+      super(text);
+    }
+
+    @Override
+    public int read(char[] into, int offset, int length) throws IOException {
+      source.checkLimit(lastLine, pending, Input.MAX_BYTES, "characters in one value or comment");
+      pending += length;
+      return super.read(into, offset, length);
+    }
   }
 
   static Tree read(SourceText text, Source source) throws IOException {
     text.checkLineLengths(MAX_LINE_BYTES, source);
     checkCharacters(text, source);
-    LoaderOptions options = new LoaderOptions();
-    options.setCodePointLimit(ConfigFormat.MAX_BYTES);
-    StreamReader in = new StreamReader(text.reader());
+    YamlTree reader = new YamlTree(text, source);
     try {
-      return new YamlTree(new ParserImpl(in, options), source).document();
+      return reader.document();
     } catch (MarkedYAMLException invalid) {
       Mark start = invalid.getContextMark();
       String context =
           start == null ? "" : " " + invalid.getContext() + " from line " + (start.getLine() + 1);
       throw invalid(source, invalid.getProblemMark().getLine(), invalid.getProblem() + context);
     } catch (YAMLException | NumberFormatException invalid) {
-      throw invalid(source, in.getLine(), String.valueOf(invalid.getMessage()));
+      throw invalid(source, reader.in.getLine(), String.valueOf(invalid.getMessage()));
     }
   }
 
@@ -112,6 +137,8 @@ final class YamlTree {
 
   private Tree value(int depth) {
     int line = line();
+    lastLine = line;
+    pending = 0;
     source.checkNode(line, depth, nodes++);
     NodeEvent event = (NodeEvent) parser.getEvent();
     if (event instanceof AliasEvent) {
@@ -192,6 +219,11 @@ final class YamlTree {
   private String name(Event key, int line) {
     if (key instanceof ScalarEvent scalar) {
       checkTag(scalar.getTag(), line);
+      // Indentation that was copied from a web page would become part of the name.
+      String hidden = scalar.isPlain() ? InvisibleCharacters.inValue(scalar.getValue()) : null;
+      if (hidden != null) {
+        throw source.mistake(line, "the name has a " + hidden + ": remove it, or quote the name");
+      }
       return anchored(scalar, Tree.scalar(scalar.getValue())).text();
     }
     Tree named = key instanceof AliasEvent alias ? resolve(alias.getAnchor(), line) : null;

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
@@ -93,6 +94,7 @@ class SourcesTest {
         arguments("a.yaml", "a: {{ x }}", 1, "quotes"),
         arguments("a.yaml", "a:\n\tb: 1", 2, "indentation"),
         arguments("a.yaml", "a: 1\nb: \033", 2, "control character"),
+        arguments("a.yaml", "a:\n\u00a0 b: 1", 2, "NO-BREAK SPACE"),
         arguments("a.yaml", "A=1", 1, "single value"),
         arguments("a", "\\{export}\n\\{prefix}old\nold/a\t1\n\\{end}", 3, "--strip-prefix old/"),
         arguments("a", "\\{export}\n\\{prefix}old/\nOld/a\t1\n\\{end}", 3, "not under"),
@@ -119,6 +121,7 @@ class SourcesTest {
   }
 
   @Test
+  @Tag("long")
   void limitsAreExact() throws IOException {
     String deepest = "[".repeat(Source.MAX_DEPTH) + 1 + "]".repeat(Source.MAX_DEPTH);
     for (String name : List.of("a.json", "a.yaml")) {
@@ -133,12 +136,15 @@ class SourcesTest {
     assertThatThrownBy(() -> read("a.json", nodes + ",{}]")).hasMessageContaining("200000 values");
     String line = "a: 1" + " ".repeat(YamlTree.MAX_LINE_BYTES - 4);
     assertThatThrownBy(() -> read("a.yaml", line + " ")).hasMessageContaining("in one line");
+    String block = "a: |\n" + (" " + "x".repeat(1_000) + "\n").repeat(5_000);
+    assertThatThrownBy(() -> read("a.yaml", block)).hasMessageContaining("in one value");
     String bytes = "[1]" + " ".repeat(ConfigFormat.MAX_BYTES - 3);
     assertThat(read("a.json", bytes)).hasSize(1);
     assertThatThrownBy(() -> read("a.json", bytes + " ")).hasMessageContaining("16777216 bytes");
   }
 
   @Test
+  @Tag("long")
   void expansionsEndAtTheLimits() {
     String doubling =
         IntStream.range(0, 40)
@@ -167,9 +173,10 @@ class SourcesTest {
   @DisabledOnOs(OS.WINDOWS)
   @CsvSource({"..,leaves", ".,loops", "link,loops", "missing,dangles"})
   void badLinkIsRefused(String target, String cause) throws IOException {
-    Files.createSymbolicLink(directory.resolve("link"), Path.of(target));
+    Path folder = Files.createDirectory(directory.resolve("config"));
+    Files.createSymbolicLink(folder.resolve("link"), Path.of(target));
 
-    assertThatThrownBy(() -> read(directory)).hasMessageContainingAll("'link", cause);
+    assertThatThrownBy(() -> read(folder)).hasMessageContainingAll("'link", cause);
   }
 
   private Map<String, String> read(String name, String text) throws IOException {

@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.Cli;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Input;
 import raftkv.cli.common.Terminal;
 import raftkv.client.KeyRange;
 import raftkv.client.KvCache;
@@ -184,6 +185,13 @@ class SyncTest {
 
       assertThat(stored()).hasSize(60).isEqualTo(stored(cluster, "from/"));
     }
+  }
+
+  @Test
+  void exportWritesNoLineThatSyncWouldRefuse() {
+    cluster.client().put("app/z", "\001".repeat(Input.MAX_BYTES / 6 + 1));
+
+    assertThat(call("export app/ --format json", "").err()).contains("'app/z' is too long");
   }
 
   @Test
