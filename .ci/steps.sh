@@ -86,6 +86,7 @@ install_test_programs() {
     chromium=chromium rclone=rclone ip=iproute2 openssl=openssl curl=curl script=bsdutils npm=npm jq=jq ps=procps
   bench/peers.sh etcd etcdctl
   from_conda target/consul consul
+  from_conda target/compose docker-compose
 }
 
 install_cloud_compiler() { from_debian gcc=gcc /usr/include/openssl/ssl.h=libssl-dev; }
