@@ -1,6 +1,7 @@
 package raftkv.cli;
 
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -12,6 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.ForgottenResult;
@@ -20,11 +22,16 @@ import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
+import raftkv.client.Compare;
 import raftkv.client.CompareAndSetResult;
 import raftkv.client.Condition;
+import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.KvValue;
+import raftkv.client.Txn;
+import raftkv.client.TxnOperation;
+import raftkv.client.TxnResult;
 
 /** Stores a value if a condition holds. */
 @Command(name = "cas", description = "Compare and set: store a value only if a condition holds.")
@@ -48,6 +55,13 @@ final class CasCommand implements Subcommand {
   @Option(names = "--if-absent", description = "Require that the key does not exist.")
   private boolean ifAbsent;
 
+  @Option(
+      names = "--ttl",
+      paramLabel = "TIME",
+      converter = DurationText.class,
+      description = "If the value is stored, expire the key after this time, such as 30s.")
+  private @Nullable Duration ttl;
+
   @Parameters(index = "0", paramLabel = "KEY", description = "Key.")
   private String key = "";
 
@@ -65,13 +79,35 @@ final class CasCommand implements Subcommand {
     key = shared.key(key);
     KvValue wanted = shared.terminal().value(value);
     try {
-      CompareAndSetResult result =
-          shared.client().compareAndSet(key, condition(), wanted, flags.options());
+      CompareAndSetResult result = store(shared.client(), wanted);
       return print(new ResultPrinter(shared), result);
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("cas '" + key + "'", failure);
       return ForgottenResult.exitCode(failure, code);
     }
+  }
+
+  private CompareAndSetResult store(KvClient client, KvValue wanted) {
+    if (ttl == null) {
+      return client.compareAndSet(key, condition(), wanted, flags.options());
+    }
+    // CompareAndSet has no TTL, and an older server would ignore a new field.
+    TxnOperation put = TxnOperation.put(key, wanted).withTtl(ttl);
+    TxnOperation get = TxnOperation.get(key);
+    TxnResult result = client.txn(when(condition()).then(put, get).otherwise(get), flags.options());
+    KvEntry entry = result.entry(result.results().size() - 1);
+    return new CompareAndSetResult(result.succeeded(), result.index(), entry, result.by());
+  }
+
+  private Txn when(Condition condition) {
+    if (condition instanceof Condition.ValueIs expected) {
+      return Txn.when(Compare.value(key, Compare.Relation.EQUAL, expected.value()));
+    }
+    if (condition instanceof Condition.ModIndexIs expected) {
+      // In a transaction, a missing key would match the index 0.
+      return Txn.when(Compare.exists(key), Compare.modIndex(key, expected.modIndex()));
+    }
+    return Txn.when(Compare.absent(key));
   }
 
   private Condition condition() {
