@@ -67,6 +67,26 @@ class OutputIT {
     assertThat(terminal.out()).contains("kv> ").endsWith(rows + " " + columns + "\r\n");
   }
 
+  /** The user waits for the hint, and then presses Ctrl-D until the shell ends. */
+  @ParameterizedTest
+  @CsvSource({"put k \"open, ignored until Ctrl-C> ", "txn, Ctrl-C cancels it"})
+  void shellThatTakesQuitForInputSaysHowToLeave(String command, String hint) {
+    assumeThat(SCRIPT).exists();
+    String user =
+        """
+        until grep -qs 'kv> ' screen; do sleep 0.05; done; printf '%s\\nquit\\n' "$COMMAND"
+        until grep -q "$HINT" screen; do sleep 0.05; done
+        while printf '\\4'; do sleep 0.1; done
+        """;
+
+    Program terminal =
+        shell(
+            Map.of("TERM", "xterm", "COMMAND", command, "HINT", hint),
+            "{ " + user + "} | " + onTerminal("'$0' shell") + " >screen; cat screen");
+
+    assertThat(terminal.out()).contains(hint);
+  }
+
   @Test
   void failedOutputGivesOneLineMessageAndExitCode() {
     assumeThat(FULL).exists();

@@ -83,8 +83,9 @@ final class EditedInput implements ShellInput, AutoCloseable {
   @Override
   public void discard(ResultPrinter printer) throws InterruptedIOException {
     printer.note("ignoring the rest of this command's input: press Ctrl-C to continue");
-    while (next("ignored> ") != null) {
-      // Pasted lines keep arriving after the error.
+    while (next("ignored until Ctrl-C> ") != null) {
+      // Pasted lines keep arriving after the error. If "exit" among them ended this shell,
+      // the system's shell would run the rest.
     }
   }
 

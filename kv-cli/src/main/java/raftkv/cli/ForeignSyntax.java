@@ -79,7 +79,7 @@ final class ForeignSyntax {
   }
 
   private static boolean startsCommand(Word word, Word next) {
-    return word.text().matches(".*[;&|]") && Commands.names().stream().anyMatch(next::is);
+    return word.text().matches(".*[;&|]") && next.beginsCommand();
   }
 
   /** Whether the next argument would not be a key in a system shell, as in {@code a>log b}. */

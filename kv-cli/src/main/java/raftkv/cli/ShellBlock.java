@@ -129,7 +129,9 @@ final class ShellBlock extends InputStream {
                 "it has only spaces: empty it to end the command's input, or remove it");
       } else if (unmeantEnd != null) {
         throw new UsageError(unmeantEnd);
-      } else if (mayWarn && Commands.names().contains(text.strip().split("\\s", 2)[0])) {
+      } else if (!isInScript() && ShellLine.approximate(text).isEnd()) {
+        warnings.accept("it is read as input: an empty line ends that, and Ctrl-C cancels it");
+      } else if (mayWarn && Word.bare(text.strip().split("\\s", 2)[0]).beginsCommand()) {
         mayWarn = false;
         warnings.accept("it is read as input: if it is a command, put an empty line before it");
       }

@@ -51,7 +51,7 @@ final class ShellCommand implements Subcommand {
     while (true) {
       try {
         String text = input.next("kv> ");
-        if (text == null || isEnd(ShellLine.approximate(text))) {
+        if (text == null || ShellLine.approximate(text).isEnd()) {
           return worst;
         }
         worst = ExitCode.worse(worst, run(shared, input, text));
@@ -99,9 +99,5 @@ final class ShellCommand implements Subcommand {
   private static int report(RootCommand shared, UsageError mistake) {
     new ResultPrinter(shared).note(String.valueOf(mistake.getMessage()));
     return ExitCode.USAGE;
-  }
-
-  private static boolean isEnd(ShellLine line) {
-    return line.startsWith("exit") || line.startsWith("quit");
   }
 }

@@ -10,6 +10,13 @@ record ShellLine(List<Word> words) {
   private static final Set<String> READING_STDIN = Set.of("put", "cas", "load", "revert", "user");
   private static final Set<String> FILE_OPTIONS = Set.of("--from", "--from-file");
 
+  /** Drops the program's name, with which a pasted command begins. */
+  ShellLine {
+    if (words.size() > 1 && words.get(0).isProgram()) {
+      words = words.subList(1, words.size());
+    }
+  }
+
   /** Splits a line without regard to quotes, so that even a malformed line can be examined. */
   static ShellLine approximate(String line) {
     return new ShellLine(
@@ -24,8 +31,13 @@ record ShellLine(List<Word> words) {
     return words.stream().map(Word::text).toArray(String[]::new);
   }
 
-  boolean startsWith(String keyword) {
+  private boolean startsWith(String keyword) {
     return !words.isEmpty() && words.get(0).text().equalsIgnoreCase(keyword);
+  }
+
+  /** Whether the line ends the shell. */
+  boolean isEnd() {
+    return startsWith("exit") || startsWith("quit");
   }
 
   /** Whether the line is valid only inside a transaction. */

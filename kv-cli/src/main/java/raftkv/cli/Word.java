@@ -14,12 +14,25 @@ record Word(String text, boolean isQuoted, boolean hasQuotes) {
   /** Editors substitute these for ASCII quotes. Taken literally, they would name another key. */
   private static final String TYPOGRAPHIC_QUOTES = "‘’‚“”„";
 
+  /** A quote within single quotes, as in a POSIX shell and in the commands that kv-cli prints. */
+  private static final String INNER_QUOTE = "'\\''";
+
   static Word bare(String text) {
     return new Word(text, false, false);
   }
 
   boolean is(String keyword) {
     return !isQuoted && text.equals(keyword);
+  }
+
+  /** Whether the word is this program's name, with or without a path. */
+  boolean isProgram() {
+    return !isQuoted && (text.equals("kv-cli") || text.endsWith("/kv-cli"));
+  }
+
+  /** Whether a command of the shell can begin with this word. */
+  boolean beginsCommand() {
+    return isProgram() || Commands.names().stream().anyMatch(this::is);
   }
 
   /**
@@ -62,7 +75,9 @@ record Word(String text, boolean isQuoted, boolean hasQuotes) {
     char quote = line.charAt(opening);
     for (int at = opening + 1; at < line.length(); at++) {
       char one = line.charAt(at);
-      if (one == quote) {
+      if (quote == '\'' && line.startsWith(INNER_QUOTE, at)) {
+        at += INNER_QUOTE.length() - 1;
+      } else if (one == quote) {
         if (at + 1 < line.length() && !Character.isWhitespace(line.charAt(at + 1))) {
           throw new UsageError(
               "a space must follow the closing quote; within double quotes, \\\" is a quote");

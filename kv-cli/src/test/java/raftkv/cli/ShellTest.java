@@ -9,6 +9,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
+import raftkv.cli.common.CommandText;
 import raftkv.cli.common.ExitCode;
 
 /** The command shell with lines from a pipe. */
@@ -82,6 +83,8 @@ class ShellTest {
         "--tiemout 5 txn\nput a 1\n\nput b 2\n",
         "txn --client-id \"x\nput a 1\n",
         "txn json\nput a 1\n",
+        "bin/kv-cli tnx\nput a 1\n",
+        "put a 1; kv-cli get a\n",
         "tnx\nput a 1\n",
         "TXN\nput a 1\n",
         "atomically\nif owner absent\nput owner alice\n",
@@ -114,6 +117,20 @@ class ShellTest {
 
     assertThat(call.out()).endsWith("loser\talice\nowner\tbob\n");
     assertThat(call.code()).isEqualTo(ExitCode.NOT_MET);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a/", "a b", "it's", "''", "'\\''", "$a;#\"\\", "kv-cli", ""})
+  void printedCommandIsReadAsASystemShellReadsIt(String argument) {
+    ShellLine line = new ShellLine(Word.all("kv-cli list " + CommandText.word(argument)));
+
+    assertThat(line.arguments()).containsExactly("list", argument);
+  }
+
+  @Test
+  void hintKeepsTheOptionThatItsPrefixNeeds() {
+    assertThat(shell("get a\\sb/\n", "--escape-keys").err())
+        .contains("kv-cli --escape-keys list 'a\\sb/'");
   }
 
   @Test

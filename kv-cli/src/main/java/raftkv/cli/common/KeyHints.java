@@ -19,7 +19,10 @@ public final class KeyHints {
       String prefix = beforeWildcard(root, key);
       // A pattern such as a*z selects fewer keys than its prefix, which must not be deleted.
       boolean isWhole = key.indexOf('*') < 0 || key.indexOf('*') == key.length() - 1;
-      String command = CommandText.kvCli(root) + " " + (isWhole ? forPrefix : "list");
+      String command =
+          CommandText.kvCli(root)
+              + (root.escapesKeys() ? " --escape-keys " : " ")
+              + (isWhole ? forPrefix : "list");
       root.note("a key is not a folder or a pattern; for a prefix, use: " + command + " " + prefix);
     }
   }
