@@ -50,6 +50,47 @@ class LockCommandIT {
     assertThat(stopped.out()).isEqualTo("clean\n");
   }
 
+  /** The worker's last job takes longer than the default timeout, and than the TTL. */
+  @Test
+  void workerKeepsTheLockWhileItFinishes() {
+    Program stopped =
+        elect("--ttl 4s --stop-timeout 30s --value me", "sleep 4.5; \"$0\" elect job; exit");
+
+    assertThat(stopped.exitCode()).as("%s", stopped).isEqualTo(143);
+    assertThat(stopped.out()).isEqualTo("me\n");
+    assertThat(stopped.err()).isEmpty();
+  }
+
+  @Test
+  void sigkillIsReportedWithItsReason() {
+    Program slow = elect("--stop-timeout 100ms", "exec sleep 50");
+    assertThat(slow.err()).contains("sent SIGKILL", "raise --stop-timeout");
+
+    String outage = "kill -9 " + cluster.node(1).pid();
+    Program cutOff = elect("--ttl 3s --stop-timeout 1h", outage + "; exec sleep 50");
+    assertThat(cutOff.err()).contains("sent SIGKILL", "only while the lock is held and renewed");
+  }
+
+  @Test
+  void signalsThatWouldEndKvCliReachTheCommand() {
+    String signals = "USR1 ALRM VTALRM PROF IO PWR XCPU ABRT TRAP SYS";
+
+    Program shown =
+        lock(
+            """
+            for signal in %s; do
+              trap "got=$signal" $signal
+              kill -s $signal $PPID
+              until [ "$got" = $signal ]; do kill -0 $PPID || exit; sleep 0.01; done
+              printf '%%s ' $got
+            done
+            """
+                .formatted(signals));
+
+    assertThat(shown.exitCode()).as("%s", shown).isZero();
+    assertThat(shown.out().strip()).isEqualTo(signals);
+  }
+
   @Test
   void commandGetsTheCallersEnvironment() {
     Program shown = lock("echo $LC_ALL ${LANGUAGE-unset} ${KV_STDIN_TTY-unset} $name $archive");
@@ -86,6 +127,16 @@ class LockCommandIT {
     command.addAll(List.of("--endpoints", cluster.node(1).endpoint()));
     command.addAll(List.of(arguments));
     return Program.run(directory, environment, Duration.ofMinutes(1), command);
+  }
+
+  /** Runs a worker that sends SIGTERM to kv-cli. Its {@code $0} is the launcher. */
+  private Program elect(String options, String onSigterm) {
+    List<String> words = new ArrayList<>(List.of(("elect job " + options).split(" ")));
+    String script = "trap '" + onSigterm + "' TERM; sleep 50 & kill $PPID; wait";
+    words.addAll(List.of("--", "sh", "-c", script, Installation.launcher("kv-cli").toString()));
+    return kvCli(
+        Map.of("KV_TIMEOUT", "30s", "KV_ENDPOINTS", cluster.node(1).endpoint()),
+        words.toArray(new String[0]));
   }
 
   private Program lock(String script) {

@@ -3,6 +3,8 @@ package raftkv.cli;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Collections;
@@ -13,19 +15,20 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Futures;
-import raftkv.cli.common.RemainingTime;
 import raftkv.cli.common.UsageError;
 import raftkv.os.OperatingSystem;
 
 /**
- * The user's command in {@code lock}, {@code elect} and {@code watch --exec}. It gets the
- * environment of kv-cli's caller, and is stopped together with its descendants.
+ * The user's command in {@code lock}, {@code elect} and {@code watch}. It gets the environment of
+ * kv-cli's caller, and is stopped together with its descendants.
  */
 final class ChildProcess {
-  /** The longest time from SIGTERM to SIGKILL. */
+  /** The longest time from SIGTERM to SIGKILL, unless {@code --stop-timeout} applies. */
   static final Duration GRACE = Duration.ofSeconds(2);
 
   private static final Duration TREE_REFRESH = Duration.ofMillis(500);
@@ -57,8 +60,29 @@ final class ChildProcess {
     tree.add(process.toHandle());
   }
 
-  /** Returns the words that run a command line in the system's shell. */
-  static List<String> inShell(String line) {
+  /**
+   * Runs a command line in the system's shell. Returns its exit code, or nothing if it was stopped
+   * because kv-cli is exiting.
+   */
+  static OptionalInt runInShell(
+      String line, Map<String, String> variables, byte[] stdin, Consumer<String> notes)
+      throws InterruptedException {
+    try (DelayedExit exit = new DelayedExit()) {
+      return start(inShell(line), variables, stdin)
+          .await(
+              exit.requested(),
+              () -> TREE_REFRESH,
+              GRACE::minus,
+              after -> notes.accept(killedAfter(after)));
+    }
+  }
+
+  /** Returns the report of a SIGKILL. */
+  static String killedAfter(Duration waited) {
+    return "sent SIGKILL to the command, " + LeaseCommand.seconds(waited) + " after SIGTERM";
+  }
+
+  private static List<String> inShell(String line) {
     // cmd expands %NAME% before it parses the line. /v:on adds !NAME!, whose value stays text.
     return OperatingSystem.isWindows()
         ? List.of("cmd.exe", "/d", "/v:on", "/s", "/c", '"' + line + '"')
@@ -125,10 +149,14 @@ final class ChildProcess {
    *
    * @param stop the program is stopped when this completes
    * @param timeToRun it is also stopped when this becomes negative
-   * @param grace the time that it then has to exit, if that is less than {@link #GRACE}
+   * @param graceLeft gives the time until SIGKILL for the time since SIGTERM; it is polled
+   * @param onKill is called after a SIGKILL, with the time since SIGTERM
    */
   OptionalInt await(
-      CompletableFuture<?> stop, Supplier<Duration> timeToRun, Supplier<Duration> grace)
+      CompletableFuture<?> stop,
+      Supplier<Duration> timeToRun,
+      UnaryOperator<Duration> graceLeft,
+      Consumer<Duration> onKill)
       throws InterruptedException {
     CompletableFuture<?> event = CompletableFuture.anyOf(end, stop);
     boolean hasExited;
@@ -141,20 +169,15 @@ final class ChildProcess {
       hasExited = !process.isAlive();
       // Ctrl-C reaches the program directly, which may leave its children behind.
       if (!hasExited || stop.isDone() || process.exitValue() > SIGNAL_BASE) {
-        stopTree(Collections.min(List.of(GRACE, grace.get())));
+        stopTree(graceLeft, onKill);
       }
     }
     return hasExited ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
   }
 
-  /** The same without a time limit. */
-  OptionalInt await(CompletableFuture<?> stop) throws InterruptedException {
-    return await(stop, () -> TREE_REFRESH, () -> GRACE);
-  }
-
   /** Adds new descendants, and forgets processes that have exited. */
   private void refreshTree() {
-    tree.removeIf(member -> !member.isAlive());
+    tree.removeIf(member -> !member.isAlive() || isZombie(member));
     Set<ProcessHandle> found = new LinkedHashSet<>();
     for (ProcessHandle member : tree) {
       if (!found.contains(member)) {
@@ -164,16 +187,36 @@ final class ChildProcess {
     tree.addAll(found);
   }
 
+  /**
+   * Java takes a zombie for alive. In a container without an init process, an orphan remains one
+   * forever.
+   */
+  private static boolean isZombie(ProcessHandle member) {
+    try {
+      Path file = Path.of("/proc", Long.toString(member.pid()), "status");
+      String status = Files.readString(file, StandardCharsets.ISO_8859_1);
+      return status.contains("\nState:\tZ") && status.contains("\nThreads:\t1\n");
+    } catch (IOException goneOrNotLinux) {
+      return false;
+    }
+  }
+
   /** Sends SIGTERM to all processes, and SIGKILL to those that outlast the grace period. */
-  private void stopTree(Duration grace) {
-    RemainingTime time = new RemainingTime(grace);
+  private void stopTree(UnaryOperator<Duration> graceLeft, Consumer<Duration> onKill) {
+    long startNanos = System.nanoTime();
     refreshTree();
     tree.forEach(ProcessHandle::destroy);
-    while (!tree.isEmpty() && !time.isOver()) {
-      LockSupport.parkNanos(Math.min(POLL_NANOS, time.rest().toNanos()));
+    while (!tree.isEmpty()) {
+      Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
+      long leftNanos = graceLeft.apply(waited).toNanos();
+      if (leftNanos <= 0) {
+        tree.forEach(ProcessHandle::destroyForcibly);
+        onKill.accept(waited);
+        break;
+      }
+      LockSupport.parkNanos(Math.min(POLL_NANOS, leftNanos));
       refreshTree();
     }
-    tree.forEach(ProcessHandle::destroyForcibly);
     process.onExit().join();
   }
 }

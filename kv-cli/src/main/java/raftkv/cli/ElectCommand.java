@@ -58,8 +58,7 @@ final class ElectCommand implements Subcommand {
     }
     KvValue shown = flags.value(shared.terminal().environment().get("HOSTNAME"), command);
     Turn<Election> turn = shared.client().async().elect(name, shown, flags.options());
-    OptionalInt code =
-        new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
+    OptionalInt code = new GuardedCommand(shared, command, flags).run(turn, Holding::of);
     if (code.isEmpty()) {
       Json json = new Json().withKey("name", name).with("elected", false);
       new ResultPrinter(shared)

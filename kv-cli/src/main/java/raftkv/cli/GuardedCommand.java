@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -27,6 +28,9 @@ import raftkv.client.Turn;
  *   |-------------------------------------|---- grace -----|- margin -|
  * </pre>
  *
+ * <p>In a planned stop, the lease is still renewed, and the grace period is {@code --stop-timeout}.
+ * The margin holds then too.
+ *
  * <p>One thread does all of this. The shutdown hook only asks it to stop, and waits for it.
  */
 final class GuardedCommand {
@@ -38,14 +42,17 @@ final class GuardedCommand {
 
   private final RootCommand root;
   private final List<String> words;
+  private final Duration stopTimeout;
   private final Duration margin;
 
   /** The program runs only while the lease has more than this left: grace period plus margin. */
   private final Duration reserve;
 
-  GuardedCommand(RootCommand root, List<String> words, Duration ttl) {
+  GuardedCommand(RootCommand root, List<String> words, LockFlags flags) {
+    Duration ttl = flags.options().ttl();
     this.root = root;
     this.words = words;
+    this.stopTimeout = flags.stopTimeout();
     this.margin = min(MAX_MARGIN, ttl.dividedBy(10));
     this.reserve = min(ChildProcess.GRACE, ttl.dividedBy(5)).plus(margin);
   }
@@ -57,6 +64,7 @@ final class GuardedCommand {
   <T> OptionalInt run(Turn<T> turn, Function<T, Holding> holding) throws InterruptedException {
     try (DelayedExit exit = new DelayedExit()) {
       try {
+        SignalRelay.install(root::note);
         turn.onBlocked(this::reportBlocker);
         Futures.await(CompletableFuture.anyOf(turn, exit.requested()), LockOptions.FOREVER);
         if (exit.requested().isDone()) {
@@ -107,9 +115,16 @@ final class GuardedCommand {
       return ExitCode.UNAVAILABLE;
     }
     Countdown countdown = new Countdown(() -> timeToRun(lock), System::nanoTime);
+    // Any stop is planned unless the lease causes it: Ctrl-C may reach the program before kv-cli.
+    BooleanSupplier isPlanned = () -> !timeToRun(lock).isNegative();
+    Grace grace = new Grace(lock, stopTimeout, margin, isPlanned);
     OptionalInt code =
         ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), stdin())
-            .await(stop, countdown::timeToRun, () -> timeToExit(lock));
+            .await(
+                stop,
+                countdown::timeToRun,
+                grace::left,
+                waited -> root.note(grace.killReport(waited)));
     if (code.isEmpty()) {
       // Reported only now, because a write to stderr can block.
       reportLoss(lock, exit, "stopped the command, token " + lock.token());
@@ -121,10 +136,6 @@ final class GuardedCommand {
   private byte @Nullable [] stdin() {
     boolean isTaken = root.terminal().in() instanceof ShellBlock block && block.isInScript();
     return isTaken ? new byte[0] : null;
-  }
-
-  private Duration timeToExit(Holding lock) {
-    return lock.isGone() ? ChildProcess.GRACE : lock.remaining().get().minus(margin);
   }
 
   private Duration timeToRun(Holding lock) {
@@ -140,6 +151,43 @@ final class GuardedCommand {
 
   private static Duration min(Duration one, Duration other) {
     return one.compareTo(other) < 0 ? one : other;
+  }
+
+  /** The time from SIGTERM to SIGKILL. It shrinks if the lock is lost meanwhile. */
+  static final class Grace {
+    private final Holding lock;
+    private final Duration stopTimeout;
+    private final Duration margin;
+    private final BooleanSupplier isPlanned;
+    private @Nullable Duration limit;
+
+    Grace(Holding lock, Duration stopTimeout, Duration margin, BooleanSupplier isPlanned) {
+      this.lock = lock;
+      this.stopTimeout = stopTimeout;
+      this.margin = margin;
+      this.isPlanned = isPlanned;
+    }
+
+    Duration left(Duration waited) {
+      if (limit == null) {
+        limit = isPlanned.getAsBoolean() ? stopTimeout : ChildProcess.GRACE;
+      }
+      Duration byLease = lock.remaining().get().minus(margin);
+      if (lock.isGone()) {
+        // The next holder may be running already, so there is no expiry to beat.
+        limit = min(limit, waited.plus(ChildProcess.GRACE));
+        return limit.minus(waited);
+      }
+      return min(limit.minus(waited), byLease);
+    }
+
+    String killReport(Duration waited) {
+      boolean timedOut = isPlanned.getAsBoolean() && waited.compareTo(stopTimeout) >= 0;
+      return ChildProcess.killedAfter(waited)
+          + (timedOut
+              ? ": to give it more time, raise --stop-timeout"
+              : ": --stop-timeout applies only while the lock is held and renewed");
+    }
   }
 
   /**

@@ -26,6 +26,7 @@ import raftkv.client.Turn;
       "",
       "KV_LOCK_TOKEN holds the fencing token, which increases with each holder. The"
           + " lock is released when the command exits, and its exit code is returned.",
+      "SIGTERM or Ctrl-C stops the command within --stop-timeout. SIGUSR1 is passed on to it.",
       "If the lock is lost or about to expire, the command and its descendants get SIGTERM,"
           + " then SIGKILL after at most 2s, and the exit code is 4. If kv-cli itself gets"
           + " SIGKILL, the command keeps running without the lock.",
@@ -55,8 +56,7 @@ final class LockCommand implements Subcommand {
     name = shared.key(name);
     KvValue holder = flags.value(null, command);
     Turn<Lock> turn = shared.client().async().lock(name, holder, flags.options());
-    OptionalInt code =
-        new GuardedCommand(shared, command, flags.options().ttl()).run(turn, Holding::of);
+    OptionalInt code = new GuardedCommand(shared, command, flags).run(turn, Holding::of);
     if (code.isEmpty()) {
       Json json = new Json().withKey("name", name).with("locked", false);
       new ResultPrinter(shared)

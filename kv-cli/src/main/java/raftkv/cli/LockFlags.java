@@ -27,6 +27,15 @@ final class LockFlags {
   private Duration ttl = LockOptions.DEFAULT.ttl();
 
   @Option(
+      names = "--stop-timeout",
+      paramLabel = "TIME",
+      converter = DurationText.Wait.class,
+      description =
+          "After SIGTERM or Ctrl-C, how long the command may take to exit before it gets SIGKILL."
+              + " The lease is renewed meanwhile. Default: 2s.")
+  private Duration stopTimeout = ChildProcess.GRACE;
+
+  @Option(
       names = "--value",
       paramLabel = "TEXT",
       description =
@@ -41,6 +50,10 @@ final class LockFlags {
     return given == null
         ? HolderName.of(program.substring(program.lastIndexOf('/') + 1))
         : KvValue.of(given);
+  }
+
+  Duration stopTimeout() {
+    return stopTimeout;
   }
 
   LockOptions options() {

@@ -10,7 +10,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.ResultPrinter;
@@ -20,12 +19,11 @@ import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvEntry;
-import raftkv.client.KvException;
 import raftkv.client.Watch;
 import raftkv.client.WatchEvent;
 import raftkv.client.WatchOptions;
 
-/** Prints changes as they happen, or runs a command for each. */
+/** Prints changes as they happen, or runs a command for them. */
 @Command(
     name = "watch",
     description = "Print changes to keys as they happen, until interrupted.",
@@ -35,6 +33,8 @@ import raftkv.client.WatchOptions;
           + " losing events. With --exec, sh (on Windows, cmd) runs COMMAND for each change in turn,"
           + " with KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment and the"
           + " value on stdin.",
+      "To reload configuration, use --on-change. Its COMMAND reads the keys itself, never runs"
+          + " twice at once, and is retried if it fails.",
     })
 final class WatchCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
@@ -51,6 +51,12 @@ final class WatchCommand implements Subcommand {
   @Option(names = "--exec", paramLabel = "COMMAND", description = "Run COMMAND for each change.")
   private @Nullable String command;
 
+  @Option(
+      names = "--on-change",
+      paramLabel = "COMMAND",
+      description = "Run COMMAND now, and then once for all changes since its last run began.")
+  private @Nullable String onChange;
+
   @Mixin private PrefixArgument selection = new PrefixArgument();
 
   @Override
@@ -63,13 +69,30 @@ final class WatchCommand implements Subcommand {
     if (limit < 1 || fromIndex < 0) {
       throw new UsageError("--limit must be at least 1, and --from at least 0");
     }
+    if (onChange != null && (command != null || fromIndex != 0 || limit != Long.MAX_VALUE)) {
+      throw new UsageError("--on-change cannot be combined with --exec, --from or --limit");
+    }
+    if (onChange != null && onChange.isBlank()) {
+      throw new UsageError("--on-change requires a command");
+    }
     RootCommand shared = Objects.requireNonNull(root);
     String prefix = selection.get(shared);
-    ResultPrinter printer = new ResultPrinter(shared);
-    WatchOptions options = WatchOptions.from(fromIndex);
     KeyHints.aboutPrefix(shared, prefix);
+    if (onChange != null || command != null) {
+      SignalRelay.install(shared::note);
+    }
+    if (onChange == null) {
+      followEvents(shared, KeyRange.prefix(prefix));
+    } else {
+      new ChangeTrigger(shared, KeyRange.prefix(prefix), onChange).run();
+    }
+    return ExitCode.DONE;
+  }
+
+  private void followEvents(RootCommand shared, KeyRange keys) throws InterruptedException {
+    ResultPrinter printer = new ResultPrinter(shared);
     long left = limit;
-    try (Watch watch = shared.client().watch(KeyRange.prefix(prefix), options)) {
+    try (Watch watch = shared.client().watch(keys, WatchOptions.from(fromIndex))) {
       // Stops when the reader has closed the output.
       while (left > 0 && !shared.terminal().out().checkError()) {
         for (WatchEvent event : watch.next().events()) {
@@ -78,9 +101,6 @@ final class WatchCommand implements Subcommand {
           }
         }
       }
-      return ExitCode.DONE;
-    } catch (KvException failure) {
-      return new FailureReporter(shared).report("watch", failure);
     }
   }
 
@@ -109,12 +129,7 @@ final class WatchCommand implements Subcommand {
             Long.toString(event.index()));
     KvEntry entry = event.entry();
     byte[] value = entry == null ? new byte[0] : entry.value().toBytes();
-    OptionalInt code;
-    try (DelayedExit exit = new DelayedExit()) {
-      code =
-          ChildProcess.start(ChildProcess.inShell(wanted), variables, value)
-              .await(exit.requested());
-    }
+    OptionalInt code = ChildProcess.runInShell(wanted, variables, value, printer::note);
     if (code.isPresent() && code.getAsInt() != 0) {
       printer.note(
           "the command exited with code " + code.getAsInt() + " for '" + event.key() + "'");

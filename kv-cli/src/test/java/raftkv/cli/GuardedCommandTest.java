@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
+import raftkv.client.Lease;
 import raftkv.client.fake.FakeStore;
 
 /** How lock and elect wait, and how they stop their command. */
@@ -93,7 +94,32 @@ class GuardedCommandTest {
             });
     assertThat(polls).hasValueLessThanOrEqualTo(60);
     assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
-    assertThat(call.join().err()).contains("not renewed in time");
+    assertThat(call.join().err())
+        .contains("not renewed in time", "sent SIGKILL", "--stop-timeout applies only");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // The lease's time 1 s and 1.5 s after SIGTERM, and then the time until SIGKILL.
+    "renewed,                true,  false, 50000, 28500",
+    "renewals fail,          true,  false,   700,   200",
+    "key deleted meanwhile,  true,  true,      0,  1500",
+    "key deleted before,     false, true,      0,   500",
+    "renewed too late,       false, false, 50000,   500",
+  })
+  void stopTimeoutAppliesOnlyWhileTheLockIsSafe(
+      String event, boolean isPlanned, boolean isGone, long leaseMillis, long expected) {
+    CompletableFuture<Lease.End> end = new CompletableFuture<>();
+    if (isGone) {
+      end.complete(Lease.End.GONE);
+    }
+    Holding lock = new Holding(1, () -> Duration.ofMillis(leaseMillis), end, () -> {});
+    var grace =
+        new GuardedCommand.Grace(
+            lock, Duration.ofSeconds(30), Duration.ofMillis(500), () -> isPlanned);
+
+    assertThat(grace.left(Duration.ofSeconds(1))).as(event).isPositive();
+    assertThat(grace.left(Duration.ofMillis(1_500))).as(event).hasMillis(expected);
   }
 
   @ParameterizedTest

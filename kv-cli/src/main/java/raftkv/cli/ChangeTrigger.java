@@ -1,0 +1,89 @@
+package raftkv.cli;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import raftkv.cli.common.RootCommand;
+import raftkv.client.KeyRange;
+import raftkv.client.KvException;
+import raftkv.client.LockOptions;
+import raftkv.client.Watch;
+import raftkv.client.WatchOptions;
+
+/**
+ * The loop of {@code watch --on-change}. Each run of the command has a watch of its own:
+ *
+ * <pre>
+ *   watch from now --&gt; run the command --&gt; await the watch's first event --&gt; repeat
+ * </pre>
+ *
+ * <p>The command can read every change from before the watch, and any later one causes the next
+ * run. So no change is missed, and there is never a backlog of events.
+ *
+ * <p>A run that fails is repeated, because an outage may have kept it from reading the last change.
+ */
+final class ChangeTrigger {
+  private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
+  private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
+
+  private final RootCommand root;
+  private final KeyRange keys;
+  private final String command;
+
+  ChangeTrigger(RootCommand root, KeyRange keys, String command) {
+    this.root = root;
+    this.keys = keys;
+    this.command = command;
+  }
+
+  /**
+   * Runs until interrupted.
+   *
+   * @throws KvException if the first watch cannot start, or a later one is refused for good
+   */
+  void run() throws InterruptedException {
+    Duration pause = Duration.ZERO;
+    for (Watch next = watch(); ; next = watchDespiteOutage()) {
+      try (Watch watch = next) {
+        int code = ChildProcess.runInShell(command, Map.of(), new byte[0], root::note).orElse(0);
+        pause = code == 0 ? Duration.ZERO : pauseAfter(pause);
+        if (code != 0) {
+          root.note(
+              "the command exited with code " + code + "; retrying in " + pause.toSeconds() + " s");
+        }
+        var unused = watch.next(code == 0 ? LockOptions.FOREVER : pause);
+      } catch (KvException failure) {
+        // The compacted history may have held a change.
+        if (!failure.reason().equals(KvException.COMPACTED)) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  /** Returns the pause after a failed run, given the one before that run. */
+  static Duration pauseAfter(Duration last) {
+    return last.isZero() ? MIN_PAUSE : Collections.min(List.of(last.multipliedBy(2), MAX_PAUSE));
+  }
+
+  private Watch watch() {
+    return root.client().watch(keys, WatchOptions.NOW);
+  }
+
+  private Watch watchDespiteOutage() throws InterruptedException {
+    for (boolean isFirst = true; ; isFirst = false) {
+      try {
+        return watch();
+      } catch (KvException failure) {
+        if (!failure.isTransient() && !failure.reason().equals("TOO_MANY_STREAMS")) {
+          throw failure;
+        }
+        if (isFirst) {
+          root.note("waiting for the cluster: " + failure.getMessage());
+        }
+        Thread.sleep(MIN_PAUSE.toMillis());
+      }
+    }
+  }
+}
