@@ -7,7 +7,8 @@ import raftkv.cli.common.Input;
 
 /** A line of the shell, examined for whether the lines after it are commands or its input. */
 record ShellLine(List<Word> words) {
-  private static final Set<String> READING_STDIN = Set.of("put", "cas", "load", "revert", "user");
+  private static final Set<String> READING_STDIN =
+      Set.of("put", "cas", "load", "revert", "sync", "user");
   private static final Set<String> FILE_OPTIONS = Set.of("--from", "--from-file");
 
   /** Drops the program's name, with which a pasted command begins. */

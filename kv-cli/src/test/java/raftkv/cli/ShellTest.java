@@ -94,6 +94,7 @@ class ShellTest {
         "txn\nif owner absent\nput a 1\n \nput b 2\n",
         "put script - --tll 5\nput a 1\n",
         "load --rwa -\nput a 1\n",
+        "sync app --from -\nput a 1\n",
         "revert --prefx a --from -\nput a 1\n",
         "put script \"first\nput a 1\nlast\"\n",
         "put script 'first\nput a 1\nlast'\n",
