@@ -23,7 +23,7 @@ final class CommandHelp {
           entry("list", List.of("app/", "--keys --limit 10")),
           entry("count", List.of("app/")),
           entry("cas", List.of("app/color green --if-value blue")),
-          entry("watch", List.of("app/", "app/ --exec ./reload.sh")),
+          entry("watch", List.of("app/", "app/ --on-change ./reload.sh")),
           entry("outcome", List.of("--client-id shop --seq 7")),
           entry("lease", List.of("grant 60s", "keep-alive 7587")),
           entry("lock", List.of("deploy -- ./deploy.sh", "--wait 0 cleanup -- ./cleanup.sh")),

@@ -33,7 +33,7 @@ final class Addresses {
               "(port|peers|join)[ =](@own@,)*\\d+(?![\\d=])", // bare port
               "(listen|advertise)[ =]\\S+",
               "\\bcurl (?!.*@own@).*",
-              "(?<![^\\s'\"=<>(])/(?!/)\\S*", // absolute path
+              "(?<![^\\s'\"=<>(])/(?!/|dev/null\\b)\\S*", // absolute path
               "(?<!\\.)\\.\\.(?!\\.)")); // parent directory
 
   private final Map<String, String> actual =

@@ -24,7 +24,7 @@ final class CommandCheck {
   private static final Pattern COMMAND =
       Pattern.compile("(?<![^\\s(])(?:bin/)?(kv-(?:cli|server) [^\\n#|<>&;)]+)");
 
-  private static final Pattern WORD = Pattern.compile("\"[^\"]*\"|\\S+");
+  private static final Pattern WORD = Pattern.compile("\"[^\"]*\"|'[^']*'?|\\S+");
 
   /** A word in capitals, or a quoted variable of the shell. */
   private static final String PLACEHOLDER = "(?<= )([A-Z]+\\b(?!=)|\"\\$\\w+\")";

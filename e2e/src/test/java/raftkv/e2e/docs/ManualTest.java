@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -51,6 +52,28 @@ final class ManualTest {
     assertThat(lines)
         .hasSizeBetween(1, 15)
         .noneMatch(line -> line.matches("(.*\\s)?(for|while|until|if|case|xargs|\\|\\|)\\s.*"));
+  }
+
+  @Test
+  void recipesAreShortAndParseNothing() {
+    assertThat(manual.blocks())
+        .filteredOn(block -> block.id().startsWith("recipes#"))
+        .isNotEmpty()
+        .allMatch(block -> block.text().lines().count() <= 6)
+        .noneMatch(block -> block.text().matches("(?s).*\\b(jq|sed|awk)\\b.*"));
+  }
+
+  /** A reader keeps one cluster, which would take the second page's write for a faulty retry. */
+  @Test
+  void noTwoPagesShareAClientId() {
+    Pattern id = Pattern.compile("(?:--client-id |\"client_id\": ?\")([a-z][\\w-]*)");
+    Stream<String> ids =
+        manual.pages().values().stream()
+            .map(
+                page -> page.blocks().stream().flatMap(block -> id.matcher(block.text()).results()))
+            .flatMap(ofPage -> ofPage.map(found -> found.group(1)).distinct());
+
+    assertThat(ids).contains("me", "tutorial").doesNotHaveDuplicates();
   }
 
   @Test

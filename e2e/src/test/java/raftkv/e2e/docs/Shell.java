@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -40,6 +41,9 @@ final class Shell implements AutoCloseable {
   /** The numbers that differ between runs: log indexes and lease ids. */
   private static final Pattern VARYING =
       Pattern.compile("(?<=index |--at |--from |--to )\\d+|\\d{10,}");
+
+  /** A command within a message. The message's own "kv-cli: " does not match. */
+  private static final Pattern ADVICE = Pattern.compile("kv-cli [^'\n]+");
 
   private final Path directory;
   private final Addresses addresses;
@@ -127,6 +131,15 @@ final class Shell implements AutoCloseable {
         expect(exports + parts[0], parts[1]);
       }
     }
+  }
+
+  /** Returns the commands that kv-cli has suggested so far. */
+  List<String> advice() {
+    return jobs.stream()
+        .filter(job -> !job.script().startsWith("kv-server"))
+        .flatMap(job -> ADVICE.matcher(job.errors()).results())
+        .map(MatchResult::group)
+        .toList();
   }
 
   private void expect(String documented, String shown) throws IOException {
