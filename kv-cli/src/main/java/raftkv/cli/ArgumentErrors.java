@@ -162,7 +162,8 @@ final class ArgumentErrors {
    */
   private static String typed(String rest, String[] args) {
     for (String word : args) {
-      if (word.startsWith("-") && rest.startsWith("-") && word.endsWith(rest.substring(1))) {
+      boolean isShort = word.startsWith("-") && !word.startsWith("--");
+      if (isShort && rest.startsWith("-") && word.endsWith(rest.substring(1))) {
         return word;
       }
     }

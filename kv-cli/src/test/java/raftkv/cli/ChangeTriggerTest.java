@@ -22,6 +22,14 @@ class ChangeTriggerTest {
         .containsExactly(0L, 1L, 2L, 4L, 8L, 16L, 32L, 60L, 60L);
   }
 
+  @Test
+  void optionOfAnUnquotedCommandIsNamedInTheError() {
+    try (CallFixture fixture = new CallFixture()) {
+      assertThat(fixture.call("watch", "app/", "--on-change", "reload", "-e").err())
+          .contains("unknown option '-e'");
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"true --exec true", "true --from 1", "true --limit 1", ""})
   void optionsForEventsAndAnEmptyCommandAreRefused(String rest) {
