@@ -50,11 +50,16 @@ class LockCommandIT {
     assertThat(stopped.out()).isEqualTo("clean\n");
   }
 
-  /** The worker's last job takes longer than the default timeout, and than the TTL. */
+  /**
+   * The worker's last job takes longer than the default timeout, and than the TTL. Its child keeps
+   * running meanwhile.
+   */
   @Test
   void workerKeepsTheLockWhileItFinishes() {
     Program stopped =
-        elect("--ttl 4s --stop-timeout 30s --value me", "sleep 4.5; \"$0\" elect job; exit");
+        elect(
+            "--ttl 4s --stop-timeout 30s --value me",
+            "sleep 4.5; kill -0 $! && \"$0\" elect job; exit");
 
     assertThat(stopped.exitCode()).as("%s", stopped).isEqualTo(143);
     assertThat(stopped.out()).isEqualTo("me\n");

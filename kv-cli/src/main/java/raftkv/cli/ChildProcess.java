@@ -15,6 +15,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -50,6 +51,8 @@ final class ChildProcess {
    * remembered until they exit. Parents come first, so that a killed child is not restarted.
    */
   private final Set<ProcessHandle> tree = new LinkedHashSet<>();
+
+  private BooleanSupplier stopsItsChildren = () -> false;
 
   private ChildProcess(Process process, byte @Nullable [] stdin) {
     this.process = process;
@@ -144,6 +147,12 @@ final class ChildProcess {
         task -> new Thread(task, "kv-cli-stdin").start());
   }
 
+  /** While the condition holds, descendants get SIGTERM only after the program has exited. */
+  ChildProcess stoppingItsChildrenWhile(BooleanSupplier condition) {
+    stopsItsChildren = condition;
+    return this;
+  }
+
   /**
    * Waits for the program, and returns its exit code, or nothing if it had to be stopped.
    *
@@ -205,8 +214,14 @@ final class ChildProcess {
   private void stopTree(UnaryOperator<Duration> graceLeft, Consumer<Duration> onKill) {
     long startNanos = System.nanoTime();
     refreshTree();
-    tree.forEach(ProcessHandle::destroy);
+    ProcessHandle program = process.toHandle();
+    program.destroy();
+    boolean areAllAsked = false;
     while (!tree.isEmpty()) {
+      if (!areAllAsked && !(process.isAlive() && stopsItsChildren.getAsBoolean())) {
+        areAllAsked = true;
+        tree.stream().filter(member -> !member.equals(program)).forEach(ProcessHandle::destroy);
+      }
       Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
       long leftNanos = graceLeft.apply(waited).toNanos();
       if (leftNanos <= 0) {

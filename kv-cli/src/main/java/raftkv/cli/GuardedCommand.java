@@ -3,6 +3,7 @@ package raftkv.cli;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -42,7 +43,7 @@ final class GuardedCommand {
 
   private final RootCommand root;
   private final List<String> words;
-  private final Duration stopTimeout;
+  private final @Nullable Duration stopTimeout;
   private final Duration margin;
 
   /** The program runs only while the lease has more than this left: grace period plus margin. */
@@ -117,9 +118,12 @@ final class GuardedCommand {
     Countdown countdown = new Countdown(() -> timeToRun(lock), System::nanoTime);
     // Any stop is planned unless the lease causes it: Ctrl-C may reach the program before kv-cli.
     BooleanSupplier isPlanned = () -> !timeToRun(lock).isNegative();
-    Grace grace = new Grace(lock, stopTimeout, margin, isPlanned);
+    Grace grace =
+        new Grace(
+            lock, Objects.requireNonNullElse(stopTimeout, ChildProcess.GRACE), margin, isPlanned);
     OptionalInt code =
         ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), stdin())
+            .stoppingItsChildrenWhile(() -> stopTimeout != null && isPlanned.getAsBoolean())
             .await(
                 stop,
                 countdown::timeToRun,

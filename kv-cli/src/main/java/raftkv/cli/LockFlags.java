@@ -33,7 +33,7 @@ final class LockFlags {
       description =
           "After SIGTERM or Ctrl-C, how long the command may take to exit before it gets SIGKILL."
               + " The lease is renewed meanwhile. Default: 2s.")
-  private Duration stopTimeout = ChildProcess.GRACE;
+  private @Nullable Duration stopTimeout;
 
   @Option(
       names = "--value",
@@ -52,7 +52,7 @@ final class LockFlags {
         : KvValue.of(given);
   }
 
-  Duration stopTimeout() {
+  @Nullable Duration stopTimeout() {
     return stopTimeout;
   }
 

@@ -13,7 +13,7 @@ import raftkv.cli.common.Input;
 import raftkv.cli.common.UsageError;
 
 /** The stdin of a command in the shell: the lines up to an empty one, read on demand. */
-final class ShellBlock extends InputStream {
+final class ShellBlock extends InputStream implements Input.Paragraph {
   private static final String PROMPT = "  > ";
 
   private final ShellInput input;
@@ -93,7 +93,7 @@ final class ShellBlock extends InputStream {
   }
 
   /** Holds one line at a time, so that the reader decides how much input is too much. */
-  private final class Lines extends InputStream {
+  private final class Lines extends InputStream implements Input.Paragraph {
     private InputStream line = InputStream.nullInputStream();
     private @Nullable String unmeantEnd;
     private boolean mayWarn = !command.isTxn();

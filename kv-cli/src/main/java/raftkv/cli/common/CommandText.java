@@ -5,10 +5,6 @@ import raftkv.client.KeyRange;
 
 /** Writes suggested commands, so that a user can paste them into a POSIX shell. */
 public final class CommandText {
-  /** Follows a command that {@link #revert} has made a dry run. */
-  public static final String DRY_RUN_ADVICE =
-      "  That only lists the changes, which include others' writes. To apply them, omit --dry-run.";
-
   private CommandText() {}
 
   /**
@@ -24,8 +20,7 @@ public final class CommandText {
   }
 
   /**
-   * Returns the command that reverts a key or a prefix. For the whole store it is a dry run,
-   * because a script is not asked before it deletes the new keys of every other client.
+   * Returns the command that reverts a key or a prefix.
    *
    * @param target the options that name the state, such as {@code --to 7}
    */
@@ -35,18 +30,9 @@ public final class CommandText {
     String key = escapes ? Escapes.ofKey(text) : text;
     String start = kvCli(root) + (escapes ? " --escape-keys" : "") + " revert ";
     if (keys instanceof KeyRange.Prefix) {
-      return start
-          + option("--prefix", key)
-          + " "
-          + target
-          + (isWholeStore(keys) ? " --dry-run" : "");
+      return start + option("--prefix", key) + " " + target;
     }
     return start + (key.startsWith("-") ? target + " -- " + word(key) : word(key) + " " + target);
-  }
-
-  /** Many users of etcd start every key with a slash. */
-  public static boolean isWholeStore(KeyRange keys) {
-    return keys.equals(KeyRange.all()) || keys.equals(KeyRange.prefix("/"));
   }
 
   /** Returns the key or the prefix of a range that has no bounds. */

@@ -92,4 +92,7 @@ public final class Input extends InputStream {
   public void close() throws IOException {
     source.close();
   }
+
+  /** Marks the stdin of a command in the shell, which ends at the first empty line. */
+  public interface Paragraph {}
 }

@@ -12,6 +12,10 @@ final class EnvWriter {
   private static final Pattern VARIABLE = Pattern.compile("[A-Za-z_]\\w*");
   private static final Pattern BARE = Pattern.compile("[\\w@%+:,./-]*");
 
+  /** bash evaluates what is assigned to these as arithmetic, which can run commands. */
+  private static final Pattern ARITHMETIC =
+      Pattern.compile("OPTIND|S?RANDOM|HISTCMD|SECONDS|LINENO|MAILCHECK|BASHPID|BASH_SUBSHELL");
+
   private final Map<String, String> namesByVariable = new HashMap<>();
 
   /**
@@ -23,6 +27,9 @@ final class EnvWriter {
     String variable = name.replace('/', '_').replace('.', '_').replace('-', '_');
     if (!VARIABLE.matcher(variable).matches()) {
       throw unfit("'" + variable + "' is not a valid name for a variable");
+    }
+    if (ARITHMETIC.matcher(variable).matches() && !value.matches("\\d+")) {
+      throw unfit("a shell would evaluate the value of " + variable);
     }
     String other = namesByVariable.put(variable, name);
     if (other != null) {

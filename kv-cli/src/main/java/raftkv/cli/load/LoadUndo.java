@@ -65,7 +65,9 @@ public final class LoadUndo {
     }
     String target = "--to " + indexBefore + options;
     return ranges().stream()
-        .map(keys -> CommandText.revert(root, keys, target))
+        .map(
+            keys ->
+                CommandText.revert(root, keys, target + (isWholeStore(keys) ? " --dry-run" : "")))
         .collect(Collectors.joining(" && "));
   }
 
@@ -77,8 +79,10 @@ public final class LoadUndo {
     }
     root.terminal().out().flush();
     root.terminal().message("kv-cli: to undo: " + command);
-    if (ranges().stream().anyMatch(CommandText::isWholeStore)) {
-      root.terminal().message(CommandText.DRY_RUN_ADVICE);
+    if (ranges().stream().anyMatch(LoadUndo::isWholeStore)) {
+      root.terminal()
+          .message(
+              "  That only lists the changes, which include others' writes. To apply them, omit --dry-run.");
     } else if (coversPrefix()) {
       root.terminal()
           .message("  That also takes back others' writes under the prefix: try --dry-run first.");
@@ -89,6 +93,14 @@ public final class LoadUndo {
   /** Whether the command also reverts keys that the file does not have. */
   synchronized boolean coversPrefix() {
     return ranges().stream().anyMatch(KeyRange.Prefix.class::isInstance);
+  }
+
+  /**
+   * Such an undo is a dry run, because a script is not asked before it deletes the new keys of
+   * every other client. Many users of etcd start every key with a slash.
+   */
+  private static boolean isWholeStore(KeyRange keys) {
+    return keys.equals(KeyRange.all()) || keys.equals(KeyRange.prefix("/"));
   }
 
   private List<KeyRange> ranges() {

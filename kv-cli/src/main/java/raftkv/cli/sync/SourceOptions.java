@@ -5,7 +5,6 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -52,6 +51,9 @@ final class SourceOptions {
       // Java would read the working directory, for a script whose variable is not set.
       throw new UsageError("--from is empty: name a file or a folder");
     }
+    if (Input.isStdin(name) && stdin instanceof Input.Paragraph) {
+      throw new UsageError("in the shell, an empty line would cut off --from -: name a file");
+    }
     Source source = new Source(Input.isStdin(name) ? "stdin" : name, prefix, limits, warnings);
     if (Input.isStdin(name)) {
       read(SourceText.read(stdin, source), source);
@@ -83,16 +85,23 @@ final class SourceOptions {
             .contains(chosen)) {
       throw new UsageError("--strip-prefix requires --format consul, etcd or export");
     }
-    String old = Objects.requireNonNullElse(stripPrefix, "");
     switch (chosen) {
       case ENV -> new EnvReader(text, source).read();
       case JSON -> flatten(JsonTree.read(text, source), source);
       case YAML -> flatten(YamlTree.read(text, source), source);
       case PROPERTIES -> LineFormats.readProperties(text, source);
       case EXPORT -> LineFormats.readExport(text, source, stripPrefix);
-      case CONSUL -> new StoreExports(text, source, old).readConsul();
-      case ETCD -> new StoreExports(text, source, old).readEtcd();
+      case CONSUL -> new StoreExports(text, source, oldPrefix()).readConsul();
+      case ETCD -> new StoreExports(text, source, oldPrefix()).readEtcd();
     }
+  }
+
+  /** These exports do not record it, and a wrong guess would move every key. */
+  private String oldPrefix() {
+    if (stripPrefix == null) {
+      throw new UsageError("add --strip-prefix with the exported prefix, or '' to keep whole keys");
+    }
+    return stripPrefix;
   }
 
   private static void flatten(Tree document, Source source) {

@@ -156,9 +156,8 @@ final class YamlTree {
   }
 
   private static boolean hasType(ScalarEvent scalar, Tag type, Set<String> spellings) {
-    return scalar.getTag() == null
-        ? scalar.isPlain() && spellings.contains(scalar.getValue())
-        : scalar.getTag().equals(type.getValue());
+    return spellings.contains(scalar.getValue())
+        && (scalar.getTag() == null ? scalar.isPlain() : scalar.getTag().equals(type.getValue()));
   }
 
   private Tree anchored(NodeEvent event, Tree value) {

@@ -127,7 +127,9 @@ public final class PlanRun {
       summary.with(action.name().toLowerCase(Locale.ROOT), plan.count(action));
     }
     if (plan.count(Action.SKIP) > 0) {
-      printer.hint("skipping " + keyCount(plan.count(Action.SKIP)) + " with a lease or TTL");
+      String remedy = verb == Verb.SYNC ? "; --replace-leased overwrites those in the source" : "";
+      printer.hint(
+          "skipping " + keyCount(plan.count(Action.SKIP)) + " with a lease or TTL" + remedy);
     }
     if (plan.writes() > 0) {
       printer.hint(

@@ -40,10 +40,6 @@ public final class UndoPrinter {
   /** Prints the command that returns the keys to an index, on stderr. */
   public void printUndo(long index) {
     hint("to undo: " + revertCommand(index));
-    if (CommandText.isWholeStore(keys)) {
-      root.terminal().message(CommandText.DRY_RUN_ADVICE);
-      root.terminal().err().flush();
-    }
   }
 
   /** Prints how to get a state that is older than the history. */

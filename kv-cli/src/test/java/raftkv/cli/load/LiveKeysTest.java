@@ -157,12 +157,7 @@ class LiveKeysTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "load -, ''",
-    "put --from -, ''",
-    "load --add-prefix / -, /",
-    "del --yes --prefix=, ''"
-  })
+  @CsvSource({"load -, ''", "put --from -, ''", "load --add-prefix / -, /"})
   void undoOfTheWholeStoreOnlyShowsItsPlan(String command, String root) {
     Call change = call(command, lines("", LoadUndo.MAX_COMMANDS + 1));
     cluster.client().put(root + "theirs", "new");
@@ -180,6 +175,13 @@ class LiveKeysTest {
   @ValueSource(strings = {"A=1", "{\n  \"a\": 1\n}", "db:\n  host: x"})
   void configurationPointsToSync(String file) {
     assertThat(call("load - --dry-run", file).err()).contains("'kv-cli sync' reads");
+  }
+
+  @Test
+  void undoOfADeleteOfEverythingIsNoDryRun() {
+    undo(call("del --yes --prefix=", ""));
+
+    assertThat(stored()).isEqualTo(BEFORE);
   }
 
   @Test

@@ -60,6 +60,7 @@ class SourcesTest {
             "{a/x=1, a/y/p=1, b/x=1, b/y=2, b/z=4}"),
         arguments("a.yaml", "'<<': !!str null\nt: |\n  a\n  b\n", "{<<=null, t=a\nb\n}"),
         arguments("a.yaml", "a: " + "😀".repeat(2_000), "{a=" + "😀".repeat(2_000) + "}"),
+        arguments("a.yaml", "a: !!null x\nb: !!null ~", "{a=x, b=}"),
         arguments("a.properties", "a.b=0\na.b : x\\\n  y", "{a.b=xy}"),
         arguments("a.txt", "\\{export}\n\\{prefix}old/\nold/a\t1\n\\{end}\n", "{a=1}"));
   }

@@ -86,6 +86,8 @@ class SyncTest {
     assertThat(call(SYNC, "").code()).isEqualTo(ExitCode.USAGE);
     assertThat(call(SYNC, "a=" + "x".repeat((3 << 19) + 1)).err()).contains("line 1 of stdin");
     assertThat(call(SYNC.replace("app/", "app"), "a=5").err()).contains("ends in /");
+    assertThat(call("shell", SYNC + " --yes\na=5\n\nb=2\n").err()).contains("name a file");
+    assertThat(call(SYNC.replace("env", "consul"), "[]").err()).contains("add --strip-prefix");
     assertThat(stored()).isEqualTo(BEFORE);
   }
 
@@ -98,6 +100,7 @@ class SyncTest {
 
     assertThat(stored()).containsOnlyKeys("a", "held");
     assertThat(stored(cluster, "copy/")).containsOnlyKeys("a");
+    assertThat(run(SYNC, "held=y").err()).contains("--replace-leased");
     run(SYNC + " --replace-leased", "held=y");
     assertThat(stored()).isEqualTo(Map.of("held", "y"));
   }
@@ -209,6 +212,7 @@ class SyncTest {
       quoteCharacter = '"',
       value = {
         "env,x/y 1,both be x_y",
+        "env,OPTIND a[$(id)],evaluate",
         "env,z;z 1,valid name",
         "env,z '`,quoting",
         "env,z \\x00,NUL",
