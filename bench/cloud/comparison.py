@@ -21,9 +21,10 @@ class Noise(NamedTuple):
     is_more_better: bool = False
 
     def is_exceeded(self, ours: list[float], theirs: list[float]) -> bool:
-        """Whether each of our rounds is worse than each of theirs, and the median by more than this noise."""
-        high, low = (theirs, ours) if self.is_more_better else (ours, theirs)
-        return min(high) > max(low) and statistics.median(high) > statistics.median(low) * self.factor + self.amount
+        """Whether our median is worse by more than this noise. For a speed, the middle halves must also be apart."""
+        high, low = map(sorted, (theirs, ours) if self.is_more_better else (ours, theirs))
+        are_apart = self.factor == 1 or high[len(high) // 4] > low[-1 - len(low) // 4]
+        return are_apart and statistics.median(high) > statistics.median(low) * self.factor + self.amount
 
 
 class Part(NamedTuple):
@@ -45,11 +46,11 @@ PARTS = {
     ),
     "overload": Part(
         overload.overload,
-        "O2$|O3, 2 C",
+        "O2$|O3, 2 C|O7",
         {
             "calls per second|served": Noise(1.25, is_more_better=True),
             "lost leases|failed calls|nodes that ended|elections": Noise(),
-            "p99, s": Noise(1.5, 0.5),
+            "p99|all are in": Noise(1.5, 0.5),
             "recovery": Noise(1.5, 5),
         },
     ),
@@ -57,7 +58,10 @@ PARTS = {
     "faults": Part(
         outages.faults,
         "leader: (stopped|killed)",
-        {"lost locks|(addresses|name|HAProxy): (failed|missed)": Noise(), "longest pause": Noise(2, 2)},
+        {
+            "lost locks|stopped.*(failed|missed)|(addresses|name|HAProxy): (failed|missed)": Noise(),
+            "longest pause": Noise(2, 2),
+        },
         rounds=1,
     ),
     "slow node": Part(slowness.slow_node, "", {"lost locks|missed events": Noise()}, rounds=1),

@@ -47,14 +47,14 @@ class Call(NamedTuple):
 class Outcome(NamedTuple):
     """The load's calls are counted by the second in which they began.
 
-    A lease is lost early unless its holder had no response to a renewal for a whole TTL.
+    The expiries are the times of those losses whose holder had no response to a renewal for a whole TTL.
     """
 
     offered: list[int]
     served: list[int]
     quiet: list[Call]
     lost_leases: int
-    lost_early: int
+    expiries: list[float]
     elections: int
 
 
@@ -130,9 +130,9 @@ class Crowd:
         took = [(end - self.zero, *detail.split()[:2]) for end, detail in self.reports.of["took"]]
         quiet = [Call(end - float(ms) / 1000, float(ms) / 1000, failed == "true") for end, ms, failed in took]
         lost = len(self.reports.of["lost"])
-        early = sum(not why.endswith("UNCONFIRMED") for _, why in self.reports.of["lost"])
+        expiries = [at - self.zero for at, why in self.reports.of["lost"] if why.endswith("UNCONFIRMED")]
         # Closing ends the leases, which must not count.
         self.by_name.clear()
         self._ask_all("close")
         elections = self.cluster.term() - self.term
-        return Outcome(offered, served, [call for call in quiet if call.start >= 0], lost, early, elections)
+        return Outcome(offered, served, [call for call in quiet if call.start >= 0], lost, expiries, elections)

@@ -23,6 +23,8 @@ HOLDERS, MANY_HOLDERS = 72, 2000
 OTHER_HOLDERS = (1000, 1500, 3000, 4000, 6000)
 SPIKE_BEGIN, SPIKE_END, SPIKE_RUN = 4, 14, 40
 HERD_SECONDS = 90
+# For the renewals that a freeze has held up, and for Go's client, which checks its leases once a second.
+THAW_SECONDS = 2
 STARVED, STARVED_SECONDS = 0.35, 15
 
 
@@ -99,7 +101,9 @@ class Trial:
         times = sorted(call.seconds for call in calls)
         limit = 0 if strict else None
         self.record(f"{row}: lost leases", outcome.lost_leases, None if may_expire else limit)
-        self.record(f"{row}: lost leases whose TTL had not run out", outcome.lost_early, 0)
+        if may_expire:
+            expired = sum(at < last + THAW_SECONDS for at in outcome.expiries)
+            self.record(f"{row}: lost leases whose TTL the freeze had not used up", outcome.lost_leases - expired, 0)
         self.record(f"{row}: elections", outcome.elections, None if stall else limit)
         self.record(f"{row}: quiet clients' failed calls", sum(call.has_failed for call in calls), limit)
         self.record(f"{row}: quiet clients' p99, s", times[len(times) * 99 // 100])
@@ -197,7 +201,7 @@ def starved_leader(trial: Trial) -> None:
         took = seconds_until(lambda: trial.crowd.newcomers() == 200, HERD_SECONDS)
         waits = [load.result().p99_ms / 1000 for load in loads]
     trial.record("O7: until all are in, s", took, HERD_SECONDS)
-    trial.record("O7: p99 on the leader, s", max(waits[::2]))
+    trial.record("O7: p99 on the leader, s", max(waits[::2]), 8)
     trial.record("O7: p99 on a follower, s", max(waits[1::2]))
     trial.record("O7: elections", cluster.term() - term, 0)
 
