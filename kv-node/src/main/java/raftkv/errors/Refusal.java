@@ -20,8 +20,8 @@ public record Refusal(
 
   private static final Refusal SHED = overloaded("time in the node's queue");
   private static final Refusal TIMED_OUT =
-      notApplied(Reason.NOT_READY, "request timed out: the cluster is busy, or this node is behind")
-          .with("waits_for", "earlier requests");
+      notApplied(Reason.NOT_READY, "request timed out waiting for replication")
+          .with("waits_for", "replication");
 
   /**
    * Whether a write took effect. Considers all copies of the write that the answering node has

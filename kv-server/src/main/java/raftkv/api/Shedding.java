@@ -14,7 +14,7 @@ import raftkv.proto.etcd.KVGrpc;
  * </pre>
  *
  * <p>So a burst that finishes in time sees no refusal. An expired call only shows that the queue is
- * too long for its own timeout, so calls with a longer one are still served. Thread-safe.
+ * too long for its own timeout, so calls with a clearly longer one are still served. Thread-safe.
  */
 public final class Shedding {
   /** A shorter wait is no overload, however short the call's deadline is. */
@@ -62,7 +62,10 @@ public final class Shedding {
     if (timeoutNanos > expiredTimeoutNanos + expiredTimeoutNanos / 4) {
       return true;
     }
-    endNanos = now + CALM_NANOS;
+    // Nor may much shorter ones prolong the shedding of long ones. Their next expiry restarts it.
+    if (timeoutNanos >= expiredTimeoutNanos / 2) {
+      endNanos = now + CALM_NANOS;
+    }
     return false;
   }
 }

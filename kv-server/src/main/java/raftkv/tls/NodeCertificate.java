@@ -93,7 +93,7 @@ public record NodeCertificate(
     return who.role() == Identity.Role.NODE ? null : who + " responded where a node was expected";
   }
 
-  private static String hostRefusal(X509Certificate presented, String host) {
+  private static @Nullable String hostRefusal(X509Certificate presented, String host) {
     HostNames hosts = HostNames.of(presented);
     return hosts.covers(host)
         ? null

@@ -63,13 +63,15 @@ class SheddingTest {
   }
 
   @Test
-  void theLongestExpiredTimeoutCountsUntilItsOverloadEnds() {
+  void theLongestExpiredTimeoutCountsUntilOnlyShortOnesAreLate() {
     servesAfter(10_000, 10_000);
     servesAfter(1_000);
     assertThat(servesAfter(5_200, 10_000)).isFalse();
 
-    nowNanos += Shedding.CALM_NANOS;
-    servesAfter(1_000);
+    for (int i = 0; i < 2; i++) {
+      nowNanos += Shedding.CALM_NANOS / 2;
+      assertThat(servesAfter(1_000)).isFalse();
+    }
 
     assertThat(servesAfter(5_200, 10_000)).isTrue();
   }

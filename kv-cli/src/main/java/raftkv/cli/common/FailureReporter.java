@@ -203,6 +203,9 @@ public final class FailureReporter {
   }
 
   private static String ifNotReady(String condition) {
+    if (condition.equals("replication")) {
+      return "raise --timeout, or check the quorum and each node's lag: 'kv-cli status'";
+    }
     return Conditions.isRemoved(condition)
         ? "give the current members as --endpoints, or use --discover"
         : "wait until the node is ready: 'kv-cli status --wait healthy'";

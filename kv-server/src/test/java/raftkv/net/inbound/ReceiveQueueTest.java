@@ -246,6 +246,20 @@ class ReceiveQueueTest {
   }
 
   @Test
+  void oneLongTaskDoesNotStarveItsShare() {
+    List<Long> sentMillis = new ArrayList<>();
+    lane.execute(() -> clock.advance(500, MILLISECONDS));
+    lane.execute(() -> sentMillis.add(clock.nanoTime() / 1_000_000));
+    for (int i = 0; i < 500; i++) {
+      lane.busy.add(() -> clock.advance(1, MILLISECONDS));
+    }
+
+    release();
+
+    assertThat(sentMillis).containsExactly(510L);
+  }
+
+  @Test
   void theMessagesOfATurnAreSentBeforeTheNextSlice() {
     List<String> order = new ArrayList<>();
     Runnable turn = () -> thread.execute(() -> order.add("messages"));
