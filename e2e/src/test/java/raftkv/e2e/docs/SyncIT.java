@@ -73,11 +73,12 @@ final class SyncIT extends ExamplesFixture {
         consul kv put web/empty ''
         consul kv put web/folder/
         consul kv export web/ > consul.json
-        printf 'a\\377\\n' | etcdctl --endpoints etcd1:2379 put web/db/key
-        etcdctl --endpoints etcd1:2379 put web/empty ''
-        read -r _ lease _ < <(etcdctl --endpoints etcd1:2379 lease grant 600)
-        etcdctl --endpoints etcd1:2379 put web/lock held --lease "$lease"
-        etcdctl --endpoints etcd1:2379 get --prefix web/ -w json > etcd.json
+        export ETCDCTL_ENDPOINTS=etcd1:2379
+        printf 'a\\377\\n' | etcdctl put web/db/key
+        etcdctl put web/empty ''
+        read -r _ lease _ < <(etcdctl lease grant 600)
+        etcdctl put web/lock held --lease "$lease"
+        etcdctl get --prefix web/ -w json > etcd.json
         """);
 
     for (String store : List.of("consul", "etcd")) {
@@ -89,10 +90,8 @@ final class SyncIT extends ExamplesFixture {
       assertThat(directory.resolve("value")).hasBinaryContent(new byte[] {'a', -1, '\n'});
     }
     for (String part : List.of("--keys-only", "--limit=1")) {
-      String get = "etcdctl --endpoints etcd1:2379 get --prefix web/ -w json " + part;
-      assertThat(
-              shell.run(
-                  "! " + get + " | kv-cli sync etcd/ --from - --format etcd --strip-prefix= 2>&1"))
+      String get = "ETCDCTL_ENDPOINTS=etcd1:2379 etcdctl get --prefix web/ -w json " + part;
+      assertThat(shell.run("! " + get + " | kv-cli sync etcd/ --from - --format etcd --strip-prefix= 2>&1"))
           .contains("export without");
     }
   }
