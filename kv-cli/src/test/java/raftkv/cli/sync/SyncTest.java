@@ -176,7 +176,7 @@ class SyncTest {
       List<TxnOperation> puts = new ArrayList<>();
       for (int i = 0; i < 60; i++) {
         String name = text(random, isEnv ? "aZ_" : characters) + "k" + i;
-        String value = text(random, characters);
+        String value = text(random, characters) + (i % 3 == 0 ? "${a}" : "");
         boolean isUnquotable = isEnv && value.contains("`") && value.endsWith("\\");
         puts.add(TxnOperation.put("from/" + name, isUnquotable ? value + "." : value));
       }
