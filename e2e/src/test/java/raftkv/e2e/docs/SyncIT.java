@@ -91,7 +91,9 @@ final class SyncIT extends ExamplesFixture {
     }
     for (String part : List.of("--keys-only", "--limit=1")) {
       String get = "ETCDCTL_ENDPOINTS=etcd1:2379 etcdctl get --prefix web/ -w json " + part;
-      assertThat(shell.run("! " + get + " | kv-cli sync etcd/ --from - --format etcd --strip-prefix= 2>&1"))
+      assertThat(
+              shell.run(
+                  "! " + get + " | kv-cli sync etcd/ --from - --format etcd --strip-prefix= 2>&1"))
           .contains("export without");
     }
   }
