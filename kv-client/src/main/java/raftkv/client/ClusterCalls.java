@@ -378,7 +378,7 @@ public final class ClusterCalls {
         () -> true);
   }
 
-  static <Q extends MessageLite, A> CompletableFuture<A> send(
+  private static <Q extends MessageLite, A> CompletableFuture<A> send(
       Endpoint node, MethodDescriptor<Q, A> method, Q message, Token token, long timeoutNanos) {
     CompletableFuture<A> result = new CompletableFuture<>();
     ResponseCallback<A> callback =

@@ -93,6 +93,7 @@ final class DirectCall<A> {
 
   private void onEnd(Token sent, @Nullable A response, @Nullable Throwable failure) {
     if (failure == null) {
+      engine.cluster().learnFrom(response);
       result.complete(response);
     } else if (failure instanceof KvException why
         && renewals.renewAfter(sent, why.reason())

@@ -1,19 +1,13 @@
 package raftkv.client;
 
-import com.google.protobuf.MessageLite;
-import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import raftkv.proto.etcd.ClusterGrpc;
-import raftkv.proto.etcd.MemberListRequest;
-import raftkv.proto.etcd.MemberListResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersRequest;
@@ -206,32 +200,10 @@ final class Discovery {
       return CompletableFuture.failedFuture(malformed);
     }
     candidates.add(node);
-    return isMember(id, node)
-        .thenAcceptAsync(matches -> verify(id, node, matches), engine.loop()::executeIfOpen);
-  }
-
-  /**
-   * Asks an address which node it is, without showing it the token. While authentication is on,
-   * only etcd's member list is public; its cluster id is the first 63 bits of ours.
-   */
-  private CompletableFuture<Boolean> isMember(int id, Endpoint node) {
-    String cluster = clusterId;
-    if (engine.login().token().isEmpty()) {
-      return anonymously(
-              node, ClusterServiceGrpc.getMembersMethod(), MembersRequest.getDefaultInstance())
-          .thenApply(MembersResponse::getHeader)
-          .thenApply(header -> header.getClusterId().equals(cluster) && header.getNodeId() == id);
-    }
-    long etcdId = Math.max(1, HexFormat.fromHexDigitsToLong(cluster, 0, 16) & Long.MAX_VALUE);
-    return anonymously(
-            node, ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())
-        .thenApply(MemberListResponse::getHeader)
-        .thenApply(header -> header.getClusterId() == etcdId && header.getMemberId() == id);
-  }
-
-  private <Q extends MessageLite, A> CompletableFuture<A> anonymously(
-      Endpoint node, MethodDescriptor<Q, A> method, Q request) {
-    return ClusterCalls.send(node, method, request, Token.NONE, timeoutNanos());
+    return engine
+        .cluster()
+        .nodeAt(node.connection().channel(), clusterId, timeoutNanos())
+        .thenAcceptAsync(found -> verify(id, node, found == id), engine.loop()::executeIfOpen);
   }
 
   private void verify(int id, Endpoint node, boolean matches) {

@@ -309,7 +309,8 @@ final class Endpoint {
   }
 
   private NodeChannel newConnection() {
-    return new NodeChannel(address, engine.loop(), engine.tls(), engine.tlsServerName(), dialer);
+    return new NodeChannel(
+        address, engine.loop(), engine.tls(), engine.tlsServerName(), dialer, engine.cluster());
   }
 
   private void closeCandidates() {

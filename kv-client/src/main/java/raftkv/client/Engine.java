@@ -44,6 +44,7 @@ final class Engine implements AutoCloseable {
   private final LeaderMap leaders;
   private final LeaderQuestions questions;
   private final Login login;
+  private final KnownCluster cluster;
   private final RandomGenerator random = new SplittableRandom();
   private final SessionPool sessions;
   private final SeenIndex seenIndex;
@@ -80,6 +81,7 @@ final class Engine implements AutoCloseable {
     this.leaders = new LeaderMap(configured.stream().map(Endpoint::toString).toList());
     this.questions = new LeaderQuestions(this);
     this.login = new Login(this, credentials);
+    this.cluster = new KnownCluster(credentials != null);
     this.sessions = new SessionPool(this);
     this.seenIndex = new SeenIndex(this);
     this.timer = new SharedTimer(loop, this::wakePending);
@@ -115,6 +117,10 @@ final class Engine implements AutoCloseable {
 
   RandomGenerator random() {
     return random;
+  }
+
+  KnownCluster cluster() {
+    return cluster;
   }
 
   Login login() {
@@ -255,6 +261,7 @@ final class Engine implements AutoCloseable {
    */
   void learn(int endpoint, NodeChannel connection, ResponseHeader header) {
     leaders.heard(endpoint);
+    cluster.learn(header);
     if (header.getNodeId() != 0) {
       seenIndex.onResponse(header.getAppliedIndex());
     }

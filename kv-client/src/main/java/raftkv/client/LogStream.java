@@ -21,6 +21,7 @@ public final class LogStream implements AutoCloseable {
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
 
   private final ClientLoop loop;
+  private final KnownCluster cluster;
   private final Endpoint node;
   private final long afterIndex;
   private final Inbox<FollowLogResponse> inbox;
@@ -32,6 +33,7 @@ public final class LogStream implements AutoCloseable {
   private LogStream(Engine engine, Endpoint node, long afterIndex) {
     this.loop = engine.loop();
     this.inbox = new Inbox<>(engine.contract());
+    this.cluster = engine.cluster();
     this.node = node;
     this.afterIndex = afterIndex;
   }
@@ -114,6 +116,7 @@ public final class LogStream implements AutoCloseable {
 
   private void add(FollowLogResponse message) {
     started = true;
+    cluster.learn(message.getHeader());
     inbox.add(message);
   }
 

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.AddressGate;
 import raftkv.address.NodeAddress;
 import raftkv.address.NodeResolver;
 import raftkv.client.session.CopyFailure;
@@ -52,6 +53,7 @@ final class NodeChannel {
   private final ClientLoop loop;
   private final Dialer dialer;
   private final HandshakeMonitor handshakes;
+  private final AddressGate gate;
   private final ManagedChannel channel;
   private @Nullable Pipeline pipeline;
   private long receivedBytes;
@@ -72,16 +74,17 @@ final class NodeChannel {
       ClientLoop loop,
       @Nullable ClientTls tls,
       @Nullable String serverName,
-      Dialer dialer) {
+      Dialer dialer,
+      KnownCluster cluster) {
     name = address.toString();
     this.loop = loop;
     this.dialer = dialer;
     this.handshakes = new HandshakeMonitor(tls);
+    NodeAddress node = new NodeAddress(address.host(), address.port());
     NettyChannelBuilder builder =
-        NodeResolver.attemptTo(
-            new NodeAddress(address.host(), address.port()),
-            dialer.dial(loop.nowNanos()),
-            NettyChannelBuilder::forTarget);
+        NodeResolver.attemptTo(node, dialer.dial(loop.nowNanos()), NettyChannelBuilder::forTarget);
+    gate = new AddressGate(node, loop::executeIfOpen, cluster, this::close);
+    gate.install(builder);
     if (serverName != null) {
       builder.overrideAuthority(new NodeAddress(serverName, address.port()).toString());
     }
@@ -110,8 +113,18 @@ final class NodeChannel {
     if (state == ConnectivityState.CONNECTING || state == ConnectivityState.READY) {
       channel.notifyWhenStateChanged(state, this::endIfSpent);
     } else {
-      channel.shutdown();
+      shutDown();
     }
+  }
+
+  private void shutDown() {
+    channel.shutdown();
+    gate.close();
+  }
+
+  /** For a call whose failure needs no explanation. */
+  io.grpc.Channel channel() {
+    return channel;
   }
 
   boolean isSpent() {
@@ -162,6 +175,7 @@ final class NodeChannel {
   /** Reads the error of a call to this node. */
   ErrorReader.ParsedError errorOf(
       Status status, @Nullable Metadata trailers, ConnectionTracer tracer) {
+    tracer.hasEnded = true;
     boolean connected = tracer.reachedConnection();
     TlsDiagnosis found = connected ? null : handshakes.diagnosis();
     if (found == null) {
@@ -214,7 +228,7 @@ final class NodeChannel {
     if (receivedBytes == 0) {
       close();
     } else {
-      channel.shutdown();
+      shutDown();
     }
   }
 
@@ -225,6 +239,7 @@ final class NodeChannel {
 
   void close() {
     channel.shutdownNow();
+    gate.close();
   }
 
   @Override
@@ -295,6 +310,10 @@ final class NodeChannel {
 
     private volatile boolean withdrawn;
     private volatile boolean isTooLate;
+
+    /** gRPC still creates the stream of a call that has ended at the gate, but never starts it. */
+    private volatile boolean hasEnded;
+
     private final Runnable reached;
 
     ConnectionTracer() {
@@ -315,8 +334,10 @@ final class NodeChannel {
       return new ClientStreamTracer() {
         @Override
         public void streamCreated(io.grpc.Attributes transport, Metadata sent) {
-          reachedConnection = true;
-          reached.run();
+          if (!hasEnded) {
+            reachedConnection = true;
+            reached.run();
+          }
         }
       };
     }

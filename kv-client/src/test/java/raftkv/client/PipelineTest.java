@@ -38,7 +38,8 @@ class PipelineTest {
             loop,
             null,
             null,
-            new Dialer(new SplittableRandom(1), 0));
+            new Dialer(new SplittableRandom(1), 0),
+            new KnownCluster(false));
     pipeline = new Pipeline(node, loop);
   }
 

@@ -30,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
@@ -398,23 +399,23 @@ public final class NettyLoop implements AutoCloseable {
    * other side's certificate has to name this node, or cover its host.
    *
    * @param node null for any node of the cluster
+   * @param gates adds the interceptors that calls pass first
    */
   public ManagedChannel channel(
       @Nullable NodeId node,
       NodeAddress address,
       ChannelLimits limits,
       boolean secured,
-      ClientInterceptor interceptor) {
+      Consumer<NettyChannelBuilder> gates) {
     SslContext context = tls == null || !secured ? null : tls.to(node, address.host());
     NettyChannelBuilder builder = NodeResolver.channelTo(address, NettyChannelBuilder::forTarget);
+    gates.accept(builder.intercept(interceptors));
     return (context == null ? builder.usePlaintext() : builder.sslContext(context))
         .eventLoopGroup(group)
         .channelFactory(this::outgoing, InetSocketAddress.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) (limits.connectNanos() / 1_000_000))
         .withOption(ChannelOption.TCP_NODELAY, true)
         .directExecutor()
-        .intercept(interceptors)
-        .intercept(interceptor)
         .disableRetry()
         .disableServiceConfigLookUp()
         .maxInboundMessageSize(limits.messageBytes())

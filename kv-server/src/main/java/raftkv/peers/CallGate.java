@@ -6,6 +6,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.CompositeCallCredentials;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -14,9 +15,14 @@ import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.AddressGate;
 import raftkv.address.NodeAddress;
+import raftkv.proto.raft.v1.ProbeRequest;
+import raftkv.proto.raft.v1.RaftPeerGrpc;
+import raftkv.raft.ClusterId;
 import raftkv.raft.NodeId;
 import raftkv.tls.ClusterSecret;
 
@@ -48,16 +54,36 @@ final class CallGate implements ClientInterceptor {
   }
 
   /**
-   * Opens a channel to a peer, with a gate.
+   * Opens a channel to a peer, with this gate and an {@link AddressGate}.
    *
    * @param peer null for any node
    */
   static ManagedChannel open(
       LinkContext context, @Nullable NodeId peer, NodeAddress address, boolean secured) {
     CallGate gate = new CallGate(context, peer, secured && context.netty().usesNodeCertificates());
+    AddressGate addressGate =
+        new AddressGate(address, context.loop()::execute, gate::isOwnCluster, () -> {});
     return context
         .netty()
-        .channel(peer, address, context.settings().limits().channel(), secured, gate);
+        .channel(
+            peer,
+            address,
+            context.settings().limits().channel(),
+            secured,
+            builder -> addressGate.install(builder.intercept(gate)));
+  }
+
+  /** A blank node shows no id. It may be another cluster's founder, which a Hello would capture. */
+  private CompletableFuture<Boolean> isOwnCluster(Channel channel, long timeoutNanos) {
+    ClusterId own = context.handshake().clusterId();
+    return own == null
+        ? CompletableFuture.completedFuture(false)
+        : AddressGate.ask(
+                channel,
+                RaftPeerGrpc.getProbeMethod(),
+                ProbeRequest.getDefaultInstance(),
+                timeoutNanos)
+            .thenApply(node -> own.equals(WireBytes.clusterId(node.getClusterId())));
   }
 
   @Override
@@ -77,7 +103,11 @@ final class CallGate implements ClientInterceptor {
             context.loop().execute(() -> hold(call, next));
           }
         };
-    return next.newCall(method, options.withCallCredentials(credentials));
+    CallCredentials first = options.getCredentials();
+    return next.newCall(
+        method,
+        options.withCallCredentials(
+            first == null ? credentials : new CompositeCallCredentials(first, credentials)));
   }
 
   private void hold(HeldCall call, Channel channel) {

@@ -8,7 +8,6 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.stub.MetadataUtils;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -64,7 +63,7 @@ class BadSnapshotTest {
             new NodeAddress("127.0.0.1", port),
             ChannelLimits.DEFAULT,
             false,
-            MetadataUtils.newAttachHeadersInterceptor(new Metadata()));
+            builder -> {});
     call = channel.newCall(PeerMethods.INSTALL_SNAPSHOT, CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {

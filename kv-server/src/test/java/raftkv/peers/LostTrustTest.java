@@ -4,14 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.protobuf.services.HealthStatusManager;
-import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -173,7 +171,7 @@ class LostTrustTest {
               new NodeAddress("127.0.0.1", other.server.getPort()),
               ChannelLimits.DEFAULT,
               true,
-              MetadataUtils.newAttachHeadersInterceptor(new Metadata()));
+              builder -> {});
       channels.add(channel);
       Iterator<?> stream =
           HealthGrpc.newBlockingStub(channel)

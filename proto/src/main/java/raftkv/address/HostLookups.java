@@ -27,7 +27,7 @@ final class HostLookups {
    * One lookup of a host.
    *
    * @param lastGood the result of the last successful lookup before this one; empty if none
-   * @param result the new addresses, or the last good ones if the lookup fails
+   * @param result the new addresses
    */
   record Lookup(List<InetAddress> lastGood, CompletableFuture<List<InetAddress>> result) {}
 
@@ -55,30 +55,20 @@ final class HostLookups {
     try {
       executor.execute(() -> run(host, lookup));
     } catch (RuntimeException | OutOfMemoryError noThread) {
-      fail(lookup, noThread);
+      lookup.result.completeExceptionally(noThread);
     }
     return lookup;
   }
 
   private static List<InetAddress> addressesOf(@Nullable Lookup ended) {
-    return ended == null || ended.result.isCompletedExceptionally()
-        ? List.of()
-        : ended.result.join();
+    return ended == null ? List.of() : ended.result.exceptionally(failure -> ended.lastGood).join();
   }
 
   private void run(String host, Lookup lookup) {
     try {
       lookup.result.complete(names.addressesOf(host));
     } catch (UnknownHostException | RuntimeException failure) {
-      fail(lookup, failure);
-    }
-  }
-
-  private static void fail(Lookup lookup, Throwable failure) {
-    if (lookup.lastGood.isEmpty()) {
       lookup.result.completeExceptionally(failure);
-    } else {
-      lookup.result.complete(lookup.lastGood);
     }
   }
 }

@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a channel the addresses of one node. If DNS is down or slow, those are the last good ones
- * ({@link HostLookups}).
+ * Tells a channel the addresses of one node. If DNS is down or slow, a channel with an {@link
+ * AddressGate} gets the last good ones ({@link HostLookups}).
  *
  * <p>gRPC's own resolver takes names through a URI, remembers them for 30 s, uses the proxy of
  * {@code https.proxyHost}, and loads 50 ms of classes.
@@ -38,7 +38,7 @@ public final class NodeResolver extends NameResolverProvider {
   private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1?[0-9]{1,2})";
   private static final Pattern IPV4 = Pattern.compile("(" + OCTET + "[.]){3}" + OCTET);
 
-  /** A working name server gets this long, because an old address may be another's by now. */
+  /** A working name server gets this long, because an old address may lead nowhere by now. */
   private static final long LOOKUP_WAIT_MILLIS = 100;
 
   private static final HostLookups LOOKUPS = new HostLookups(NodeResolver::addressesOf);
@@ -140,7 +140,7 @@ public final class NodeResolver extends NameResolverProvider {
   }
 
   /** Whether the answer is there at once, since nobody is asked. */
-  private static boolean isKnown(String host) {
+  static boolean isKnown(String host) {
     return isLocalhost(host) || host.indexOf(':') >= 0 || IPV4.matcher(host).matches();
   }
 
@@ -150,8 +150,12 @@ public final class NodeResolver extends NameResolverProvider {
     private @Nullable Listener2 listener;
     private boolean asking;
 
+    /** Null after the first lookup, because it guards only the first connection. */
+    private @Nullable AddressGate gate;
+
     Resolution(Args args) {
       this.args = args;
+      this.gate = args.getArg(AddressGate.KEY);
     }
 
     /**
@@ -181,23 +185,33 @@ public final class NodeResolver extends NameResolverProvider {
     private void ask() {
       asking = true;
       Executor executor = isKnown(address.host()) ? Runnable::run : args.getOffloadExecutor();
+      HostLookups.Lookup lookup = LOOKUPS.lookUp(address.host(), executor);
+      var addresses = gate == null ? lookup.result() : freshOrRemembered(lookup, gate);
+      gate = null;
       var unused =
-          withoutLongWait(LOOKUPS.lookUp(address.host(), executor))
-              .whenComplete(
-                  (found, failure) ->
-                      args.getSynchronizationContext()
-                          .execute(() -> tell(resultOf(found, failure))));
+          addresses.whenComplete(
+              (found, failure) ->
+                  args.getSynchronizationContext().execute(() -> tell(resultOf(found, failure))));
     }
 
-    private CompletableFuture<List<InetAddress>> withoutLongWait(HostLookups.Lookup lookup) {
-      CompletableFuture<List<InetAddress>> result = lookup.result().copy();
-      if (!result.isDone() && !lookup.lastGood().isEmpty()) {
-        Runnable fallBack = () -> result.complete(lookup.lastGood());
+    private CompletableFuture<List<InetAddress>> freshOrRemembered(
+        HostLookups.Lookup lookup, AddressGate guard) {
+      boolean remembers = !lookup.lastGood().isEmpty();
+      CompletableFuture<Boolean> fallsBack =
+          lookup.result().handle((found, failure) -> remembers && failure != null);
+      if (remembers && !fallsBack.isDone()) {
         var unused =
             args.getScheduledExecutorService()
-                .schedule(fallBack, LOOKUP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
+                .schedule(
+                    () -> fallsBack.complete(true), LOOKUP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
       }
-      return result;
+      return fallsBack.thenCompose(
+          areRemembered -> {
+            guard.onResolved(lookup.result(), areRemembered);
+            return areRemembered
+                ? CompletableFuture.completedFuture(lookup.lastGood())
+                : lookup.result();
+          });
     }
 
     private void tell(ResolutionResult found) {

@@ -37,7 +37,7 @@ class HostLookupsTest {
     records = List.of();
 
     for (int i = 0; i < 3; i++) {
-      assertThat(complete("one").result()).isCompletedWithValue(FOUND);
+      assertThat(complete("one").result()).isCompletedExceptionally();
     }
     assertThat(ask("one").lastGood()).isEqualTo(FOUND);
   }
