@@ -1,12 +1,15 @@
 package raftkv.bucket;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,19 +19,15 @@ import raftkv.archive.FileName;
  * Decides what a cluster's directory in a bucket can restore. The restore, the drill, the off-site
  * lag and {@code --keep} all use this listing, so they cannot disagree (ADR 123).
  *
- * <pre>
- *   the directory has                                     a restore takes
- *   a base                                                the archive
- *   only single backups                                   the one with the highest index
- *   a single backup beyond the archive                    nothing: see rival()
- *   a later single backup with a lower index (rollback)   nothing: see rival()
- * </pre>
+ * <p>A restore takes the archive if there is a base, and otherwise the single backup with the
+ * highest index. The last step is {@link #newer}: the restore refuses if anything that was listed
+ * may be newer than that, unless the operator has chosen a point or a file.
  *
  * <p>One thread lists, and any may record uploads and deletions.
  */
 public final class Contents {
-  /** Each costs a request. Without {@code --keep}, a bucket can have thousands of backups. */
-  private static final int MAX_HEADERS = 100;
+  /** Each costs a request, which would delay the archiver's uploads. */
+  private static final int SURVEYED_HEADERS = 100;
 
   /** More than a segment has. */
   private static final long MAX_SEGMENT_ENTRIES = 1 << 26;
@@ -44,6 +43,28 @@ public final class Contents {
   /** When the archive last got an object, by the server's clock. */
   private volatile Instant archived = Instant.EPOCH;
 
+  private int maxHeaders = SURVEYED_HEADERS;
+
+  /** Reads the header of every single backup, and not only of the last uploads. */
+  public static Contents forRestore() {
+    Contents contents = new Contents();
+    contents.maxHeaders = Integer.MAX_VALUE;
+    return contents;
+  }
+
+  /** A local archive, such as a downloaded bucket. Only indexes count there, not file times. */
+  public static Contents of(Path archive) throws IOException {
+    Contents contents = new Contents();
+    contents.backups = SingleBackup.in(archive);
+    try (Stream<Path> files = Files.list(archive)) {
+      files
+          .map(file -> FileName.parse(String.valueOf(file.getFileName())))
+          .filter(Objects::nonNull)
+          .forEach(name -> contents.add(name, 0));
+    }
+    return contents;
+  }
+
   /**
    * Lists the directory, once.
    *
@@ -58,7 +79,7 @@ public final class Contents {
       long firstIndex)
       throws IOException {
     Lister lister = new Lister(store, directory, suspectNames);
-    backups = SingleBackup.list(store, directory, MAX_HEADERS, earlier.backups);
+    backups = SingleBackup.list(store, directory, maxHeaders, earlier.backups);
     store.list(directory, "base-", "", lister);
     List<Long> bases =
         files().keySet().stream()
@@ -200,7 +221,26 @@ public final class Contents {
     return backups.isEmpty() ? null : SingleBackup.byIndex(backups).get(backups.size() - 1);
   }
 
-  /** A single backup that may be newer than what a restore would take, so the operator chooses. */
+  /**
+   * The name of an object that may be newer than what a restore would take; null if there is none.
+   * It has a higher index, or was made later and has a lower or unknown one, as after a rollback.
+   */
+  public @Nullable String newer() {
+    SingleBackup newest = newestBackup();
+    FileName last =
+        files().keySet().stream().max(Comparator.comparingLong(FileName::lastIndex)).orElse(null);
+    if (newest != null && last != null && !hasBase()) {
+      boolean mayBeRolledBack =
+          last.lastIndex() < newest.index() && newest.endedLongBefore(archived);
+      if (last.lastIndex() > newest.index() || mayBeRolledBack) {
+        return last.toString();
+      }
+    }
+    SingleBackup rival = rival();
+    return rival == null ? null : rival.name();
+  }
+
+  /** The same among the single backups. */
   public @Nullable SingleBackup rival() {
     SingleBackup newest = newestBackup();
     if (newest == null) {

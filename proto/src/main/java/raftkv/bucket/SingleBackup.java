@@ -1,11 +1,23 @@
 package raftkv.bucket;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import raftkv.archive.Base;
 import raftkv.archive.FileName;
 
@@ -16,8 +28,15 @@ import raftkv.archive.FileName;
  * @param index of the backup stored before it, if its own cannot be read
  */
 public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
+  private static final String PREFIX = "kv-backup-";
+
   /** The default timeout of a backup. */
   private static final Duration MAX_TRANSFER = Duration.ofHours(1);
+
+  /** Without {@code --keep}, a bucket can have thousands of backups, and each costs a request. */
+  private static final int HEADERS_PER_THREAD = 100;
+
+  private static final int MAX_THREADS = 16;
 
   /** Reads the first {@link Base#HEADER_BYTES} of a backup. */
   public interface Headers {
@@ -25,7 +44,7 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
   }
 
   /**
-   * Returns the backups among these items, in the order in which they were stored.
+   * Returns the backups among these items, in the order in which they were first stored.
    *
    * @param maxHeaders how many of the last ones are read
    * @param known an earlier result, whose headers are not read again
@@ -33,33 +52,124 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
   public static List<SingleBackup> of(
       List<ObjectStore.Item> items, Headers headers, int maxHeaders, List<SingleBackup> known)
       throws IOException {
-    List<ObjectStore.Item> stored =
-        items.stream()
-            .filter(item -> FileName.isDatedBackup(item.name()))
-            .sorted(
-                Comparator.comparing(ObjectStore.Item::stored)
-                    .thenComparing(ObjectStore.Item::name))
-            .toList();
+    List<ObjectStore.Item> dated =
+        items.stream().filter(item -> FileName.isDatedBackup(item.name())).toList();
+    List<ObjectStore.Item> stored = byUpload(withoutCopyTimes(byUpload(dated)));
     if (stored.equals(known.stream().map(SingleBackup::item).toList())) {
       return known;
     }
+    List<String> readable =
+        stored.stream()
+            .skip(Math.max(0, stored.size() - maxHeaders))
+            .filter(item -> !item.isCold())
+            .map(ObjectStore.Item::name)
+            .toList();
+    Map<String, Long> indexes = readIndexes(readable, headers);
     List<SingleBackup> backups = new ArrayList<>();
     long index = 0;
     for (ObjectStore.Item item : stored) {
-      boolean reads = !item.isCold() && stored.size() - backups.size() <= maxHeaders;
-      long own = reads ? Base.indexIn(headers.read(item.name())) : 0;
+      long own = indexes.getOrDefault(item.name(), 0L);
       index = own == 0 ? index : own;
       backups.add(new SingleBackup(item, index, own != 0));
     }
     return List.copyOf(backups);
   }
 
-  /** The same for a cluster's directory in a bucket. */
+  private static List<ObjectStore.Item> byUpload(List<ObjectStore.Item> items) {
+    return items.stream()
+        .sorted(
+            Comparator.comparing(ObjectStore.Item::stored).thenComparing(ObjectStore.Item::name))
+        .toList();
+  }
+
+  /** The upload time of a copy says nothing about its data, so the time in its name replaces it. */
+  private static List<ObjectStore.Item> withoutCopyTimes(List<ObjectStore.Item> byUpload) {
+    List<ObjectStore.Item> items = new ArrayList<>();
+    for (int i = 0; i < byUpload.size(); i++) {
+      ObjectStore.Item item = byUpload.get(i);
+      boolean isCopy =
+          (i > 0 && areCopies(byUpload.get(i - 1), item))
+              || (i + 1 < byUpload.size() && areCopies(item, byUpload.get(i + 1)));
+      items.add(
+          isCopy
+              ? new ObjectStore.Item(item.name(), item.sizeBytes(), item.isCold(), named(item))
+              : item);
+    }
+    return items;
+  }
+
+  /**
+   * Copies arrive late, and much faster than they were taken. Backups from a clock that is behind
+   * also look late, but arrive at the pace of their names.
+   */
+  private static boolean areCopies(ObjectStore.Item first, ObjectStore.Item next) {
+    Duration betweenNames = Duration.between(named(first), named(next)).abs();
+    Duration betweenUploads = Duration.between(first.stored(), next.stored());
+    return Stream.of(first, next).allMatch(it -> it.stored().isAfter(named(it).plus(MAX_TRANSFER)))
+        && betweenUploads.compareTo(MAX_TRANSFER) < 0
+        && betweenNames.compareTo(betweenUploads.multipliedBy(2).plusSeconds(30)) > 0;
+  }
+
+  private static Instant named(ObjectStore.Item item) {
+    return Objects.requireNonNullElse(FileName.timeOfBackup(item.name()), item.stored());
+  }
+
+  private static Map<String, Long> readIndexes(List<String> names, Headers headers)
+      throws IOException {
+    Map<String, Long> indexes = new HashMap<>();
+    int threads = Math.min(MAX_THREADS, 1 + (names.size() - 1) / HEADERS_PER_THREAD);
+    if (threads == 1) {
+      for (String name : names) {
+        indexes.put(name, Base.indexIn(headers.read(name)));
+      }
+      return indexes;
+    }
+    ExecutorService pool = Executors.newFixedThreadPool(threads);
+    try {
+      List<Future<byte[]>> reads =
+          names.stream().map(name -> pool.submit(() -> headers.read(name))).toList();
+      for (int i = 0; i < names.size(); i++) {
+        indexes.put(names.get(i), Base.indexIn(reads.get(i).get()));
+      }
+      return indexes;
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted while reading the backups' headers", interrupted);
+    } finally {
+      pool.shutdownNow();
+    }
+  }
+
+  /** The backups in a local directory. */
+  public static List<SingleBackup> in(Path directory) throws IOException {
+    List<ObjectStore.Item> items = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, PREFIX + "*.snap")) {
+      for (Path file : files) {
+        if (Files.isRegularFile(file)) {
+          Instant stored = Files.getLastModifiedTime(file).toInstant();
+          items.add(new ObjectStore.Item(String.valueOf(file.getFileName()), 0, false, stored));
+        }
+      }
+    }
+    return of(items, name -> headerOf(directory.resolve(name)), items.size(), List.of());
+  }
+
+  private static byte[] headerOf(Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      return in.readNBytes(Base.HEADER_BYTES);
+    } catch (IOException unreadable) {
+      return new byte[0];
+    }
+  }
+
+  /** The backups in a cluster's directory in a bucket. */
   public static List<SingleBackup> list(
       ObjectStore store, BucketUrl directory, int maxHeaders, List<SingleBackup> known)
       throws IOException {
     List<ObjectStore.Item> items = new ArrayList<>();
-    store.list(directory, "kv-backup-", "", items::add);
+    store.list(directory, PREFIX, "", items::add);
     return of(
         items, name -> store.head(directory.child(name), Base.HEADER_BYTES), maxHeaders, known);
   }
@@ -87,6 +197,11 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
   boolean isNamedAfter(SingleBackup other) {
     return name().compareTo(other.name()) > 0
         && name().compareTo(FileName.datedBackup(item.stored().plusSeconds(60))) < 0
-        && other.item.stored().isBefore(item.stored().plus(MAX_TRANSFER));
+        && (!isRead || !endedLongBefore(other.item.stored()));
+  }
+
+  /** Whether an object that was stored at this time cannot have been in flight beside this one. */
+  boolean endedLongBefore(Instant time) {
+    return !time.isBefore(item.stored().plus(MAX_TRANSFER));
   }
 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import raftkv.archive.Base;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.SingleBackup;
@@ -68,6 +69,7 @@ final class BucketIncidents {
         random.nextBoolean() ? site.bucket.url : ModelBucket.URL.parent().child("nightly");
     BucketUrl cluster = prefix.child(site.cluster.id());
     List<String> names = new ArrayList<>();
+    byte[] early = site.cluster.backup();
     for (int i = 0; i < 4; i++) {
       site.run(2 * SECOND, 1);
       long skew = List.of(0, 0, 1, -1).get(random.nextInt(4)) * DAY * 365 * 40;
@@ -93,6 +95,47 @@ final class BucketIncidents {
           "invariant: the last backup restores " + index);
       names.forEach(name -> site.bucket.expire(cluster.child(name).key()));
     }
+    hideBases(early);
+    shuffleUploadTimes(early);
+  }
+
+  /** A copy of the bucket lists the log and an earlier single backup, but no base. */
+  private void hideBases(byte[] early) {
+    BucketUrl cluster = site.bucket.url.child(site.cluster.id());
+    Instant now = Instant.ofEpochMilli(site.now);
+    ModelBucket copy = new ModelBucket(() -> site.now);
+    copy.plant(cluster.child(FileName.datedBackup(now)), early, now);
+    long newest = Base.indexIn(early);
+    for (FileName file : site.bucket.filesOf(site.cluster.id())) {
+      if (!file.isBase()) {
+        copy.plant(cluster.child(file), site.bucket.objects.get(cluster.child(file).key()), now);
+        newest = Math.max(newest, file.lastIndex());
+      }
+    }
+    requireNewestOrChoice(copy, newest);
+  }
+
+  /**
+   * Of 300 nightly backups, each is uploaded again at some time. Only the last has the newest data.
+   */
+  private void shuffleUploadTimes(byte[] early) {
+    BucketUrl cluster = site.bucket.url.child(site.cluster.id());
+    Random times = new Random(site.now);
+    long spreadMillis = times.nextBoolean() ? DAY : 300 * DAY;
+    ModelBucket copy = new ModelBucket(() -> site.now);
+    for (int age = 0; age < 300; age++) {
+      copy.plant(
+          cluster.child(FileName.datedBackup(Instant.ofEpochMilli(site.now - age * DAY))),
+          age == 0 ? site.cluster.backup() : early,
+          Instant.ofEpochMilli(site.now + times.nextLong(spreadMillis)));
+    }
+    requireNewestOrChoice(copy, site.cluster.lastIndex());
+  }
+
+  private void requireNewestOrChoice(ModelBucket copy, long newest) {
+    require(
+        oracle.liveEndIn(copy) == newest || oracle.lastOutput().startsWith("USAGE"),
+        "state: a copy passes over index " + newest + ": " + oracle.lastOutput());
   }
 
   /** A rule expires objects or moves them to cold storage, perhaps while uploads fail. */

@@ -224,6 +224,12 @@ final class ModelBucket implements ObjectStore {
     }
   }
 
+  /** Stores an object with any upload time, in this model only. */
+  void plant(BucketUrl object, byte[] bytes, Instant time) {
+    objects.put(object.key(), bytes);
+    stored.put(object.key(), time);
+  }
+
   /** Serves a tool on another machine, which has none of the archiver's troubles. */
   <T> T withoutFaults(Supplier<T> tool) {
     Supplier<Fault> archivers = faults;

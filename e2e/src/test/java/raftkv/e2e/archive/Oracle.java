@@ -11,12 +11,14 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import raftkv.admin.Tools;
 import raftkv.archive.Archive;
 import raftkv.command.Surroundings;
@@ -60,6 +62,7 @@ final class Oracle {
   /** Whether something else than the archiver has changed what the bucket restores. */
   private boolean areBucketPromisesSuspended;
 
+  private @Nullable ModelBucket otherBucket;
   private String lastOutput = "";
 
   /**
@@ -110,6 +113,16 @@ final class Oracle {
             && index <= live.lastIndex()
             && keysIn(lastOutput).equals(live.keysAt(index));
     return isLive ? index : REFUSED;
+  }
+
+  /** The same for a copy of the bucket. */
+  long liveEndIn(ModelBucket copy) {
+    otherBucket = copy;
+    try {
+      return liveEndOf(urlOf(site.cluster));
+    } finally {
+      otherBucket = null;
+    }
   }
 
   /** Repeats the manual's command on a machine whose node is never started. */
@@ -325,7 +338,8 @@ final class Oracle {
     words.addAll(List.of(options));
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream print = new PrintStream(output, true, UTF_8);
-    Surroundings bucket = new Surroundings(() -> site.bucket, file -> null);
+    Surroundings bucket =
+        new Surroundings(() -> Objects.requireNonNullElse(otherBucket, site.bucket), file -> null);
     ExitCode code =
         Tools.run(
             words.toArray(String[]::new), print, print, () -> 0, site.now, task -> {}, bucket);

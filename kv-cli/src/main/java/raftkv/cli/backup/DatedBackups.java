@@ -1,17 +1,13 @@
 package raftkv.cli.backup;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import raftkv.archive.Base;
 import raftkv.archive.FileName;
-import raftkv.bucket.ObjectStore;
 import raftkv.bucket.SingleBackup;
 import raftkv.os.OperatingSystem;
 
@@ -29,24 +25,9 @@ public record DatedBackups(Path directory) {
 
   /** Deletes the {@link #expired} backups. */
   void keep(int number, Path taken, Consumer<String> notes) throws IOException {
-    List<ObjectStore.Item> items = new ArrayList<>();
-    try (Stream<Path> files = Files.list(directory)) {
-      for (Path file : files.filter(Files::isRegularFile).toList()) {
-        Instant stored = Files.getLastModifiedTime(file).toInstant();
-        items.add(new ObjectStore.Item(String.valueOf(file.getFileName()), 0, false, stored));
-      }
-    }
-    List<SingleBackup> all = SingleBackup.of(items, this::headerOf, items.size(), List.of());
+    List<SingleBackup> all = SingleBackup.in(directory);
     for (String old : expired(all, String.valueOf(taken.getFileName()), number, notes)) {
       Files.delete(directory.resolve(old));
-    }
-  }
-
-  private byte[] headerOf(String name) {
-    try (InputStream in = Files.newInputStream(directory.resolve(name))) {
-      return in.readNBytes(Base.HEADER_BYTES);
-    } catch (IOException unreadable) {
-      return new byte[0];
     }
   }
 

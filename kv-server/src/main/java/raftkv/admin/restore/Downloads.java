@@ -60,7 +60,7 @@ public final class Downloads implements AutoCloseable {
   /** The same, with a check of the bucket that precedes all downloads. */
   Input resolve(String word, ArchiveOptions options, Path defaultScratch, Consumer<Copy> check) {
     if (!BucketUrl.isUrl(word)) {
-      return new Input(Path.of(word), options);
+      return local(word, options);
     }
     Copy opened = open(word, options.scratchOr(defaultScratch));
     String id = opened.choose(options.cluster());
@@ -78,7 +78,8 @@ public final class Downloads implements AutoCloseable {
   public List<Input> resolveAll(
       String word, ArchiveOptions options, boolean needsOne, @Nullable String archiveOption) {
     if (!BucketUrl.isUrl(word)) {
-      return List.of(new Input(Path.of(word), options));
+      return List.of(
+          archiveOption == null ? new Input(Path.of(word), options) : local(word, options));
     }
     Copy opened = open(word, Objects.requireNonNull(options.scratch()));
     if (needsOne
@@ -102,6 +103,18 @@ public final class Downloads implements AutoCloseable {
     return inputs;
   }
 
+  private Input local(String word, ArchiveOptions options) {
+    Path path = Path.of(word);
+    try {
+      if (options.cluster() == null && Files.isReadable(path) && Archive.isArchive(path)) {
+        new NewerData(call, word).refuse(Contents.of(path), options, path::resolve);
+      }
+    } catch (IOException failed) {
+      throw unavailable(failed);
+    }
+    return new Input(path, options);
+  }
+
   /** The bucket that was resolved; null for a path. */
   @Nullable Copy copy() {
     return copy;
@@ -118,7 +131,7 @@ public final class Downloads implements AutoCloseable {
       throw new UsageException(String.valueOf(invalid.getMessage()));
     }
     store.reportRetries(progress::note);
-    Copy opened = new Copy(store, url, scratch, progress);
+    Copy opened = new Copy(store, url, scratch, progress, new NewerData(call, word));
     copy = opened;
     progress.nameFilesBy(opened::nameOf);
     call.atExit().accept(this::close);
@@ -147,6 +160,7 @@ public final class Downloads implements AutoCloseable {
     final ObjectStore store;
     final BucketUrl root;
     private final Progress progress;
+    private final NewerData newerData;
     private final Path directory;
     private final List<String> directories;
 
@@ -161,7 +175,9 @@ public final class Downloads implements AutoCloseable {
 
     private final @Nullable String backup;
 
-    private Copy(ObjectStore store, BucketUrl url, Path scratch, Progress progress) {
+    private Copy(
+        ObjectStore store, BucketUrl url, Path scratch, Progress progress, NewerData newerData) {
+      this.newerData = newerData;
       this.store = store;
       this.progress = progress;
       this.backup = FileName.isDatedBackup(url.name()) ? url.name() : null;
@@ -216,7 +232,7 @@ public final class Downloads implements AutoCloseable {
 
     private Contents list(BucketUrl cluster, Set<String> suspects) {
       try {
-        Contents contents = new Contents();
+        Contents contents = Contents.forRestore();
         contents.list(store, cluster, suspects, listings.getOrDefault(cluster, new Contents()), 0);
         return contents;
       } catch (IOException failed) {
@@ -277,19 +293,8 @@ public final class Downloads implements AutoCloseable {
 
     /** What a restore of this cluster reads. Throws if the operator has to choose. */
     private Input input(String id, ArchiveOptions options, @Nullable String archiveOption) {
-      Cluster cluster = new Cluster(id);
-      Contents contents = contentsOf(root.child(id));
-      SingleBackup newest = contents.newestBackup();
-      SingleBackup rival = backup == null && options.until() == null ? contents.rival() : null;
-      if (rival != null && newest != null) {
-        throw new StorageFailure(
-            ExitCode.USAGE,
-            contents.hasBase()
-                ? ("a single backup is newer than the archive: name " + cluster.url(rival.name()))
-                    + (", or choose the archive with --until " + contents.archiveIndex())
-                : "the last backup has a lower index than an earlier one, as after a rollback:"
-                    + (" name " + cluster.url(rival.name()) + " (index " + rival.index() + ") or ")
-                    + (cluster.url(newest.name()) + " (index " + newest.index() + ")"));
+      if (backup == null) {
+        newerData.refuse(contentsOf(root.child(id)), options, root.child(id)::child);
       }
       return newestInput(id, options, archiveOption);
     }

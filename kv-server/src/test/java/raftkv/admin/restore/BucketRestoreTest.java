@@ -227,10 +227,79 @@ final class BucketRestoreTest extends ArchiveFixture {
     BucketUrl lower = putBackup(1, old.now.minusSeconds(1), old.now.plus(Duration.ofDays(1)));
 
     Path node = temporary.resolve("second");
-    assertThat(restoreInto(node).expect(USAGE).err())
-        .contains(lower + " (index " + bases.get(1) + ") or " + higher);
-    assertThat(run("restore", lower, "--id=1", "--data-dir", node).expect(CLEAN).out())
-        .contains("at index " + bases.get(1));
+    ToolRun refusal = restoreInto(node);
+    assertThat(refusal.err()).contains("rollback", "" + lower, "" + higher);
+    assertThat(choose(refusal, 0).out()).contains("at index " + bases.get(1));
+  }
+
+  /** Runs one of the commands that a refusal has printed. */
+  private ToolRun choose(ToolRun refusal, int choice) {
+    List<String> commands =
+        refusal
+            .expect(USAGE)
+            .err()
+            .lines()
+            .filter(line -> line.startsWith("    kv-server "))
+            .toList();
+    return run(Stream.of(commands.get(choice).strip().split(" ", -1)).skip(1).toArray())
+        .expect(CLEAN);
+  }
+
+  @Test
+  void logWithoutItsBaseIsNotPassedOverForAnOlderBackup() throws IOException {
+    putBackup(1, times.get(1), times.get(1));
+    bucket.objects.keySet().removeIf(key -> key.contains("/base-"));
+
+    ToolRun refusal = restoreInto(directory);
+
+    assertThat(refusal.err()).contains(FileName.ofSegment(old.index(), old.index()) + " is newer");
+    assertThat(choose(refusal, 0).out()).contains("at index " + bases.get(1));
+    choose(verify("--replay"), 0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {110, 1_000})
+  void aCopyOfTheOlderBackupsHidesNoNewerOne(int nights) throws IOException {
+    bucket.objects.clear();
+    for (int age = 0; age < nights; age++) {
+      Instant named = old.now.minus(Duration.ofDays(age + 1));
+      putBackup(age == 0 ? 4 : age < 7 ? 3 : 1, named, age < 7 ? named : old.now.plusSeconds(age));
+    }
+
+    assertThat(restoreInto(directory).expect(CLEAN).out()).contains("at index " + bases.get(4));
+  }
+
+  @Test
+  void aRollbackIsSeenAfterAnyNumberOfBackupsFromAClockThatIsBehind() throws IOException {
+    bucket.objects.clear();
+    putBackup(3, old.now, old.now);
+    for (int i = 1; i <= 150; i++) {
+      Instant stored = old.now.plus(Duration.ofMinutes(10L * i));
+      putBackup(1, stored.minus(Duration.ofDays(30)), stored);
+    }
+
+    assertThat(choose(restoreInto(directory), 1).out()).contains("at index " + bases.get(3));
+  }
+
+  @Test
+  void aColdBackupIsNotPassedOverForAnOlderOneThatWasUploadedAgain() throws IOException {
+    bucket.objects.clear();
+    BucketUrl last = putBackup(2, old.now, old.now);
+    putBackup(1, old.now.minus(Duration.ofDays(1)), old.now.plus(Duration.ofDays(1)));
+    bucket.isCold = last.name()::equals;
+
+    assertThat(restoreInto(directory).expect(USAGE).err()).contains("unknown index", "" + last);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aDownloadedBucketNeedsTheSameChoice(int choice) throws IOException {
+    old.put("late", "x");
+    old.backUpTo(archive.resolve(FileName.datedBackup(old.now)));
+
+    ToolRun refusal = run("restore", archive, "--id=1", "--data-dir", directory);
+
+    assertThat(choose(refusal, choice).out()).contains("at index " + (old.index() - choice));
   }
 
   @Test
@@ -240,7 +309,7 @@ final class BucketRestoreTest extends ArchiveFixture {
     BucketUrl live = putBackup(1, old.now.plus(Duration.ofDays(1)), copied);
     putBackup(3, old.now, copied.plusSeconds(1));
 
-    assertThat(restoreInto(directory).expect(USAGE).err()).contains("rollback: name " + live);
+    assertThat(restoreInto(directory).expect(USAGE).err()).contains("rollback", "" + live);
   }
 
   @Test
