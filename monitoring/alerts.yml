@@ -208,3 +208,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanize }} connections, over 80% of its limit"
+      - alert: RaftkvClientIdsRunningOut
+        expr: max without (instance) (raftkv_client_ids_used_ratio) >= 0.5
+        labels: {severity: warning}
+        annotations:
+          summary: "Client ids without session_start are {{ $value | humanizePercentage }} used up: use one id per process, send session_start, or see 'kv-cli help forget-client-ids'"

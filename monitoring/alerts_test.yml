@@ -375,3 +375,16 @@ tests:
         exp_alerts:
           - exp_labels: {job: "raftkv", severity: "warning"}
             exp_annotations: {summary: "The archiver is down, or more than a minute behind"}
+  - interval: 1m
+    input_series:
+      - {series: 'raftkv_client_ids_used_ratio{instance="kv1:9101",job="raftkv"}', values: '0.49x4 0.6x4 0x4'}
+      - {series: 'raftkv_client_ids_used_ratio{instance="kv2:9101",job="raftkv"}', values: '0x14'}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: RaftkvClientIdsRunningOut, exp_alerts: []}
+      - eval_time: 7m
+        alertname: RaftkvClientIdsRunningOut
+        exp_alerts:
+          - exp_labels: {job: "raftkv", severity: "warning"}
+            exp_annotations:
+              summary: "Client ids without session_start are 60% used up: use one id per process, send session_start, or see 'kv-cli help forget-client-ids'"
+      - {eval_time: 12m, alertname: RaftkvClientIdsRunningOut, exp_alerts: []}

@@ -45,7 +45,8 @@ final class SessionPool {
 
   SessionPool(Engine engine) {
     this.engine = engine;
-    this.firstStart = new IndexQuestion(engine, waiting, this::openAll);
+    // A start of 0 would count as missing, and no session is opened as early as index 1.
+    this.firstStart = new IndexQuestion(engine, waiting, index -> openAll(Math.max(1, index)));
   }
 
   /** Starts a write with a sequence number, now or when one is free. */

@@ -89,6 +89,13 @@ class OwnSessionTest {
   }
 
   @Test
+  void sessionStartIsNotZeroEvenIfTheNodeHasAppliedNothing() {
+    fixture.client().put("k", "1");
+
+    assertThat(fixture.putReceived(1, 0).getSessionStart()).isEqualTo(1);
+  }
+
+  @Test
   void everyClientHasItsOwnSession() {
     HashSet<String> ids = new HashSet<>();
     for (int i = 0; i < 5; i++) {

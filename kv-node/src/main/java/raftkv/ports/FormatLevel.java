@@ -24,10 +24,13 @@ public enum FormatLevel {
   OFFERS,
 
   /** Level 7 remembers the client ids of evicted sessions. */
-  EVICTED_IDS;
+  EVICTED_IDS,
+
+  /** Level 8 also remembers those of 32 hex digits. */
+  HEX_IDS;
 
   /** The newest level that this release knows. */
-  public static final FormatLevel NEWEST = EVICTED_IDS;
+  public static final FormatLevel NEWEST = HEX_IDS;
 
   private static final FormatLevel[] BY_NUMBER = values();
 
@@ -132,6 +135,11 @@ public enum FormatLevel {
   /** Whether the client ids of evicted sessions go into a filter (ADR 133). */
   public boolean remembersEvictedIds() {
     return includes(EVICTED_IDS);
+  }
+
+  /** Whether evicted ids of 32 hex digits have a filter too (ADR 133). */
+  public boolean remembersHexIds() {
+    return includes(HEX_IDS);
   }
 
   /**

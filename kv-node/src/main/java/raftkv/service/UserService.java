@@ -16,8 +16,10 @@ import raftkv.service.auth.Credentials;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
+import raftkv.state.model.ForgetClientIds;
+import raftkv.state.model.KvCommand;
 
-/** Serves logins, and changes of users and roles. Called on the loop. */
+/** Serves logins, and the changes that are audited. Called on the loop. */
 public final class UserService {
   private final KvService service;
   private final KvStateMachine machine;
@@ -89,6 +91,21 @@ public final class UserService {
   /** Replicates a change. If it was applied or may have been, the audit log has it first. */
   public <A> void change(
       AuthChange change, long deadlineNanos, Responder<A> responder, Supplier<A> response) {
+    writeAudited(new AuthCommand(change), deadlineNanos, responder, response);
+  }
+
+  /** Audited like a {@link #change}, because it can let a write be applied twice. */
+  public <A> void forgetClientIds(
+      long deadlineNanos, Responder<A> responder, Supplier<A> response) {
+    writeAudited(new ForgetClientIds(), deadlineNanos, responder, response);
+  }
+
+  private <A> void writeAudited(
+      KvCommand.Operation command,
+      long deadlineNanos,
+      Responder<A> responder,
+      Supplier<A> response) {
+    AuthChange change = command instanceof AuthCommand auth ? auth.change() : null;
     Credentials caller = responder.credentials();
     Consumer<Refusal> refused =
         refusal -> {
@@ -100,7 +117,7 @@ public final class UserService {
         };
     Runnable succeed = () -> responder.succeed(response.get());
     service.write(
-        new AuthCommand(change),
+        command,
         WriteRequest.Routing.ANY,
         KvService.Acknowledge.APPLIED_HERE,
         deadlineNanos,
@@ -114,7 +131,7 @@ public final class UserService {
   }
 
   private void audit(
-      AuthChange change, Refusal.Fate fate, Responder<?> responder, Runnable respond) {
+      @Nullable AuthChange change, Refusal.Fate fate, Responder<?> responder, Runnable respond) {
     AuditLog.Subject subject = responder.credentials().subject();
     Consumer<Runnable> contained = service.contain(responder, Runnable::run);
     authenticator

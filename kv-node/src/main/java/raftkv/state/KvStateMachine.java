@@ -547,6 +547,11 @@ public final class KvStateMachine implements StateMachine {
     return sessions.isBarred();
   }
 
+  /** See {@link Sessions#usedShareOfIds}. It may differ between nodes. */
+  public double usedShareOfClientIds() {
+    return sessions.usedShareOfIds();
+  }
+
   /** The size of the answers stored in sessions. */
   public long storedAnswerBytes() {
     return sessions.storedAnswerBytes();

@@ -15,7 +15,8 @@ final class FormatLevelTest {
     "4, LARGE_TXNS",
     "5, MARGINS",
     "6, OFFERS",
-    "7, EVICTED_IDS"
+    "7, EVICTED_IDS",
+    "8, HEX_IDS"
   })
   void releasedLevelsKeepTheirNumbers(int number, FormatLevel level) {
     assertThat(level.number()).isEqualTo(number);

@@ -9,7 +9,11 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Random;
+import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,7 +55,8 @@ final class EvictedIdsTest {
   /** An item with its length, its kind and its number. */
   private static final int PAGE_ITEM_BYTES = 9 + EvictedIds.PAGE_BYTES;
 
-  private TestLog log = at(FormatLevel.EVICTED_IDS);
+  private TestLog log = at(FormatLevel.HEX_IDS);
+  private final Random random = new Random(1);
   private int others;
 
   private static TestLog at(FormatLevel level) {
@@ -62,7 +67,7 @@ final class EvictedIdsTest {
     return simple(client, 1).withSessionStart(log.nextIndex() - 1);
   }
 
-  /** Evicts every session with a single write, by ids that stay out of the filter. */
+  /** Evicts every session with a single write, by ids like kv-client's. */
   private void evictAll() {
     for (int i = 0; i <= SESSIONS; i++) {
       assertThat(log.put(started("%032x".formatted(++others)), "other"))
@@ -152,7 +157,8 @@ final class EvictedIdsTest {
   }
 
   @Test
-  void idsOfTheJavaClientsFormNeedAStartAndTakeNoSpace() {
+  void atLevelSevenHexIdsNeedAStartAndTakeNoSpace() {
+    log = at(FormatLevel.EVICTED_IDS);
     assertAppliedOnce(simple(HEX, 1));
     evictAll();
 
@@ -162,6 +168,51 @@ final class EvictedIdsTest {
     for (String similar : List.of(HEX + "0", HEX.substring(1), HEX.replace('a', 'A'))) {
       assertAppliedOnce(simple(similar, 1));
     }
+  }
+
+  @Test
+  void hexIdsAreLikeAllOthers() {
+    assertAppliedOnce(simple(HEX, 1));
+    evictAll();
+
+    assertRefused(simple(HEX, 1), ExpiryCause.ID_USED);
+    assertAppliedOnce(simple("f".repeat(32), 1));
+  }
+
+  @Test
+  void anEvictionAtLevelSevenBarsOnlyHexIdsUntilTheyAreForgottenAtLevelEight() {
+    log = at(FormatLevel.EVICTED_IDS);
+    RequestIdentity old = started(HEX);
+    log.apply(put(old));
+    evictAll();
+    log.apply(new ForgetClientIds());
+    log.raised(MODEL);
+    evictAll();
+    assertAppliedOnce(simple("shop", 1));
+    assertThat(log.machine.usedShareOfClientIds()).isZero();
+    assertRefused(simple(HEX, 1), ExpiryCause.ID_FORM);
+    assertThat(log.machine.usedShareOfClientIds()).isEqualTo(1);
+
+    log.apply(new ForgetClientIds());
+
+    assertThat(log.machine.usedShareOfClientIds()).isZero();
+    assertAppliedOnce(simple("f".repeat(32), 1));
+    assertRefused(old, ExpiryCause.SESSION_START);
+  }
+
+  @Test
+  void aFilterCountsAsUsedOnlyWhileItsIdsComeWithoutAStart() {
+    evict(4_000);
+    log.machine.restore(image());
+    apply(log.machine, put(simple(HEX, 1)));
+    assertThat(log.machine.usedShareOfClientIds()).isZero();
+
+    apply(log.machine, put(simple("shop", 1)));
+    assertThat(log.machine.usedShareOfClientIds()).isBetween(0.009, 0.011);
+    evict(9_999 - SESSIONS);
+    assertThat(log.machine.usedShareOfClientIds()).isBetween(0.034, 0.036);
+    evict(1 - SESSIONS);
+    assertThat(log.machine.usedShareOfClientIds()).isZero();
   }
 
   @Test
@@ -323,6 +374,56 @@ final class EvictedIdsTest {
     assertThat((long) log.snapshot().length())
         .isBetween(1L << 20, EvictedIds.MAX_HEAP_BYTES)
         .isLessThanOrEqualTo(log.machine.checkpointBytes());
+  }
+
+  @Tag("long")
+  @Test
+  void everyCommonFormOutlivesManyEvictionsOfBothKinds() {
+    List<String> evicted =
+        IntStream.range(0, 200_000).mapToObj(i -> i % 2 == 0 ? uuid() : hex()).toList();
+    assertThat(evicted).allMatch(this::accepts);
+    log.machine.restore(image());
+
+    for (int i = 0; i < 1_000; i++) {
+      String upper = hex().toUpperCase(Locale.ROOT);
+      assertThat(List.of(uuid(), hex(), upper, hex() + hex(), "host-7:" + i, "" + i))
+          .allMatch(this::accepts);
+    }
+    assertThat(evicted).noneMatch(this::accepts);
+  }
+
+  @Tag("long")
+  @Test
+  void aMillionIdsOfTheJavaClientDisturbNobodyElse() {
+    for (int i = 0; i < 1_000_000; i++) {
+      apply(log.machine, put(simple(hex(), 1).withSessionStart(log.machine.appliedIndex())));
+    }
+
+    assertThat(Stream.generate(this::uuid).limit(10_000)).allMatch(this::accepts);
+    assertThat(log.version("k")).isEqualTo(1_010_000);
+    assertThat(log.machine.usedShareOfClientIds()).isLessThan(0.03);
+  }
+
+  @Tag("long")
+  @Test
+  void halfOfTheIdsCountAsUsedBeforeAnyIsRefused() {
+    while (log.machine.usedShareOfClientIds() < 0.5) {
+      assertThat(accepts(uuid())).isTrue();
+    }
+
+    assertThat(log.version("k")).isBetween(195_000L, 205_000L);
+  }
+
+  private boolean accepts(String id) {
+    return apply(log.machine, put(simple(id, 1))) instanceof Put.Done;
+  }
+
+  private String uuid() {
+    return new UUID(random.nextLong(), random.nextLong()).toString();
+  }
+
+  private String hex() {
+    return uuid().replace("-", "");
   }
 
   private StateImage image() {

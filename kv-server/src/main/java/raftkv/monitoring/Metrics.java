@@ -127,6 +127,10 @@ public record Metrics(
   private void addData(PrometheusText text, NodeFacts facts) {
     text.gauge("raftkv_keys", "Number of keys.").value(facts.keys());
     text.gauge("raftkv_sessions", "Number of client sessions.").value(facts.sessions());
+    text.gauge(
+            "raftkv_client_ids_used_ratio",
+            "How full the record of evicted client ids is, from 0 to 1, where new ids without session_start begin to be refused. 0 while no program uses such ids.")
+        .value(facts.clientIdsUsed());
     text.gauge("raftkv_leases", "Number of leases.").value(facts.leases());
     text.gauge("raftkv_watches", "Open watches on this node.").value(facts.watches());
     addSizes(text, facts);

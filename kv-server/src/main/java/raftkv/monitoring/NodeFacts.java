@@ -22,6 +22,7 @@ record NodeFacts(
     NodeStatus status,
     long keys,
     int sessions,
+    double clientIdsUsed,
     int leases,
     long dataBytes,
     long liveBytes,

@@ -28,6 +28,7 @@ public record NodeSource(
         status,
         machine.keyCount(),
         machine.sessionCount(),
+        machine.usedShareOfClientIds(),
         machine.leases().count(),
         machine.dataBytes(),
         machine.liveBytes(),

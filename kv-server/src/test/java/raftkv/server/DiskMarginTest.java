@@ -39,7 +39,7 @@ final class DiskMarginTest {
             + requests * (72 + rejection.encode().length())
             + limits.maxStoredAnswerBytes()
             + model.maxLargeAnswerBytes()
-            + EvictedIds.MAX_HEAP_BYTES;
+            + EvictedIds.MAX_FILTERS * EvictedIds.MAX_HEAP_BYTES;
     long logFiles =
         LogSetup.FILE_BYTES * (LogSetup.FILES_KEPT + 1)
             + AuditFile.MAX_BYTES * (AuditFile.OLD_FILES + 1);
@@ -58,10 +58,10 @@ final class DiskMarginTest {
             + segmentsAndPacking
             + inFlight;
 
-    long margin = DiskBudget.margin(4_096 * MIB, 666 * MIB, sessions.maxSizeBytes(), segment);
+    long margin = DiskBudget.margin(4_096 * MIB, 668 * MIB, sessions.maxSizeBytes(), segment);
 
     assertThat(sessions.maxSizeBytes()).isEqualTo(sessionBytes);
     assertThat(margin).isBetween(sum, sum + 2 * segment);
-    assertThat(margin / MIB).as("the figure in the manual").isEqualTo(730);
+    assertThat(margin / MIB).as("the figure in the manual").isEqualTo(732);
   }
 }

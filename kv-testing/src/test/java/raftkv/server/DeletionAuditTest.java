@@ -77,6 +77,18 @@ class DeletionAuditTest {
     }
   }
 
+  @Test
+  void forgettingTheClientIdsIsRecordedBeforeItsResponse() throws IOException {
+    try (NodeWithUsers node = new NodeWithUsers(directory)) {
+      node.operator.ok("ClusterService/ForgetClientIds", "{}");
+
+      assertThat(Files.readAllLines(node.dataDirectory.resolve(AuditFile.NAME)))
+          .last()
+          .asString()
+          .contains("kv.v1.ClusterService/ForgetClientIds", "\"outcome\":\"APPLIED\"");
+    }
+  }
+
   private static ApiClient fill(ApiClient client) {
     client.ok("KV/Put", "{'key':'<a/1>'}");
     client.ok("KV/Put", "{'key':'<a/2>'}");

@@ -104,7 +104,7 @@ class UpgradeRun {
         backUp(cluster, level);
       }
       StoredData kept = written.shrink(cluster);
-      evictSessions(cluster, level);
+      evictSessions(cluster, level, "before-", KvLimits.DEFAULTS.maxSessions() + 100);
       String featureReport;
       Verdict verdict;
       archiver = UpgradedArchiver.start(cluster, directory, released);
@@ -155,10 +155,10 @@ class UpgradeRun {
     return !FULL && FormatLevel.of(level).budgetsSessions();
   }
 
-  private static void evictSessions(Cluster cluster, int level) {
+  private static void evictSessions(Cluster cluster, int level, String name, int newSessions) {
     if (hasSpaceForSessions(level)) {
       try (KvClient client = cluster.connect()) {
-        PastClients.write(client, "before-", KvLimits.DEFAULTS.maxSessions() + 100);
+        PastClients.write(client, name, newSessions);
       }
     }
   }
@@ -172,7 +172,9 @@ class UpgradeRun {
     try (KvClient client = cluster.connect()) {
       client.cluster().forgetClientIds().join();
       PastClients.write(client, "after-", 100);
-      client.delete("absent", WriteOptions.DEFAULT.withId(new RequestId("new", 1), null));
+      for (String id : List.of("new", "f".repeat(32))) {
+        client.delete("absent", WriteOptions.DEFAULT.withId(new RequestId(id, 1), null));
+      }
     }
   }
 
@@ -235,6 +237,7 @@ class UpgradeRun {
         awaitLevel(cluster, level);
       }
       replace(cluster, load, node, null);
+      evictSessions(cluster, level, "during-" + node.id() + "-", 200);
       killLeader(cluster, load);
     }
     awaitLevel(cluster, FormatLevel.NEWEST.number());

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Worker;
@@ -95,13 +96,18 @@ public final class AuditLog {
   /**
    * Records a change that was applied, or may have been.
    *
+   * @param change null for a command without arguments
    * @param after the users and roles once it was applied
    * @param written runs on the loop once the line is on disk
    */
   public void changed(
-      Subject subject, AuthChange change, Refusal.Fate fate, AuthState after, Runnable written) {
+      Subject subject,
+      @Nullable AuthChange change,
+      Refusal.Fate fate,
+      AuthState after,
+      Runnable written) {
     JsonObject line = line("change", subject, subject.user);
-    line.add("request", ChangeDescription.of(change, after));
+    line.add("request", change == null ? new JsonObject() : ChangeDescription.of(change, after));
     line.addProperty("outcome", fate.name());
     worker.execute(
         () -> {

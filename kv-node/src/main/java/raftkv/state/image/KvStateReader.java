@@ -222,7 +222,10 @@ public final class KvStateReader implements StateReader {
   private void takeHead(ByteReader reader) {
     MalformedInput.unless(head == null, "the state has two heads");
     head = StateHead.read(reader);
-    evictedIds = head.filterPages() == StateFormat.NO_FILTER ? null : new EvictedIds();
+    evictedIds =
+        head.filterPages() == StateFormat.NO_FILTER
+            ? null
+            : new EvictedIds(head.hasHexFilter() ? 2 : 1);
     if (head.model() != null) {
       crossChecks.historyStartsAt(model().start());
       accounts.expect(model().auth());
@@ -385,7 +388,7 @@ public final class KvStateReader implements StateReader {
       throw MalformedInput.because("a page of the filter is not expected");
     }
     int number = reader.fourBytes();
-    boolean ascends = number > lastPage && number < EvictedIds.PAGES;
+    boolean ascends = number > lastPage && number < filter.endOfPages();
     MalformedInput.unless(ascends, "pages of the filter are not in the order of their numbers");
     lastPage = number;
     filter.setPage(number, reader.raw(EvictedIds.PAGE_BYTES).toByteArray());

@@ -62,7 +62,9 @@ public final class PartialState {
             0,
             0,
             AuthHead.NONE);
-    head = new StateHead(index, 0, 0, 0, StateFormat.NO_FILTER, KvLimits.DEFAULTS, members, model);
+    head =
+        new StateHead(
+            index, 0, 0, 0, StateFormat.NO_FILTER, false, KvLimits.DEFAULTS, members, model);
     builder.begin(head, sum);
   }
 
@@ -127,6 +129,7 @@ public final class PartialState {
             read.entries(),
             0,
             StateFormat.NO_FILTER,
+            false,
             read.limits(),
             read.membership(),
             model);

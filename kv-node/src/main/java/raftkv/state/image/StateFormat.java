@@ -10,7 +10,8 @@ package raftkv.state.image;
  *   head (1), first:
  *     1 level                  8 index of the last applied entry
  *     8 evictedThrough         8 number of entries      8 number of sessions
- *     4 number of pages of the filter of evicted ids, or -1 without a filter, from level 7 on
+ *     4 number of pages of the filters of evicted ids, or -1 without any, from level 7 on
+ *     1 if there is a filter for ids of 32 hex digits else 0, from level 8 on
  *     4 + n limits (KvLimits)  16 cluster id            1 number of voters
  *     for each, ascending:     1 node id, 16 incarnation, 1 if named by ADMIT else 0
  *     from level 2 on:

@@ -17,7 +17,7 @@ import raftkv.state.model.MalformedInput;
 /**
  * The first item of a captured state ({@link StateFormat}).
  *
- * @param filterPages of the filter of evicted ids, or {@link StateFormat#NO_FILTER}
+ * @param filterPages of the filters of evicted ids, or {@link StateFormat#NO_FILTER}
  * @param model what level 2 adds; null at level 1
  */
 public record StateHead(
@@ -26,6 +26,7 @@ public record StateHead(
     long entries,
     long sessions,
     int filterPages,
+    boolean hasHexFilter,
     KvLimits limits,
     Membership membership,
     @Nullable ModelHead model) {
@@ -47,6 +48,7 @@ public record StateHead(
         head.entries,
         head.sessions,
         head.filterPages,
+        head.hasHexFilter,
         head.limits,
         membership,
         head.model);
@@ -61,6 +63,7 @@ public record StateHead(
     long sessions = reader.eightBytes();
     int filterPages =
         FormatLevel.of(level).remembersEvictedIds() ? reader.fourBytes() : StateFormat.NO_FILTER;
+    boolean hasHexFilter = FormatLevel.of(level).remembersHexIds() && reader.flag("hex filter");
     KvLimits limits = KvLimits.decode(reader.sized());
     ClusterId cluster = new ClusterId(reader.eightBytes(), reader.eightBytes());
     List<Membership.Named> voters = members(reader);
@@ -69,13 +72,23 @@ public record StateHead(
     MalformedInput.unless(evictedBefore, "sessions were evicted that were not opened yet");
     MalformedInput.unless(entries >= 0 && sessions >= 0, "counts are negative");
     MalformedInput.unless(
-        filterPages == StateFormat.NO_FILTER || (filterPages >= 0 && evictedThrough > 0),
+        filterPages == StateFormat.NO_FILTER
+            ? !hasHexFilter
+            : filterPages >= 0 && evictedThrough > 0,
         "the filter of evicted ids does not fit the evictions");
     ModelHead model =
         FormatLevel.of(level).hasHistory() ? ModelHead.read(reader, level, index) : null;
     Membership membership = new Membership(cluster, voters, null);
     return new StateHead(
-        index, evictedThrough, entries, sessions, filterPages, limits, membership, model);
+        index,
+        evictedThrough,
+        entries,
+        sessions,
+        filterPages,
+        hasHexFilter,
+        limits,
+        membership,
+        model);
   }
 
   private static Roster roster(ByteReader reader, List<Membership.Named> voters, long index) {

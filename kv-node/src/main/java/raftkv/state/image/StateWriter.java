@@ -161,13 +161,14 @@ final class StateWriter implements Iterator<Bytes> {
   private void head() {
     Bytes limits = state.limits().encode();
     Membership membership = state.membership();
-    boolean namesFilter = model != null && FormatLevel.of(model.level()).remembersEvictedIds();
+    FormatLevel level = FormatLevel.of(model == null ? 1 : model.level());
     Bytes roster = membership.roster() == null ? null : membership.roster().encode();
     begin(
         StateFormat.HEAD,
         1
             + 6 * Long.BYTES
-            + (namesFilter ? Integer.BYTES : 0)
+            + (level.remembersEvictedIds() ? Integer.BYTES : 0)
+            + (level.remembersHexIds() ? 1 : 0)
             + sized(limits)
             + 1
             + 18 * membership.members().size()
@@ -176,10 +177,7 @@ final class StateWriter implements Iterator<Bytes> {
     piece.put((byte) (model == null ? 1 : model.level()));
     piece.putLong(state.index()).putLong(state.evictedThrough());
     piece.putLong(state.entries().count()).putLong(sessions.size());
-    if (namesFilter) {
-      EvictedIds filter = state.evictedIds();
-      piece.putInt(filter == null ? StateFormat.NO_FILTER : filter.pageCount());
-    }
+    putFilterHead(level);
     put(limits);
     piece.putLong(membership.clusterId().high()).putLong(membership.clusterId().low());
     piece.put((byte) membership.members().size());
@@ -365,9 +363,19 @@ final class StateWriter implements Iterator<Bytes> {
     return true;
   }
 
+  private void putFilterHead(FormatLevel level) {
+    EvictedIds evicted = state.evictedIds();
+    if (level.remembersEvictedIds()) {
+      piece.putInt(evicted == null ? StateFormat.NO_FILTER : evicted.pageCount());
+    }
+    if (level.remembersHexIds()) {
+      piece.put((byte) (evicted != null && evicted.filters() > 1 ? 1 : 0));
+    }
+  }
+
   private boolean writeFilter() {
     EvictedIds filter = state.evictedIds();
-    for (; filter != null && nextPage < EvictedIds.PAGES; nextPage++) {
+    for (; filter != null && nextPage < filter.endOfPages(); nextPage++) {
       byte[] page = filter.page(nextPage);
       if (page == null) {
         continue;

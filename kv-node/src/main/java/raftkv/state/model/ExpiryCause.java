@@ -8,14 +8,14 @@ public enum ExpiryCause {
   /** The id is in the filter, or its session does not accept the request. */
   ID_USED(1),
 
-  /** The id has the form that the filter leaves out. */
+  /** The id has 32 hex digits, and the filter for those is missing. */
   ID_FORM(2),
 
   /** The request's {@code session_start} does not rule out an earlier session. */
   SESSION_START(3);
 
   private static final String FORGET =
-      ". Or have root read the help of 'kv-cli forget-client-ids' and run it, and use a new id";
+      "have root read the help of 'kv-cli forget-client-ids' and run it, and use a new id";
 
   private final int code;
 
@@ -43,16 +43,19 @@ public enum ExpiryCause {
       case IDS_UNKNOWN ->
           "the cluster does not know which ids were used before a restore or an eviction"
               + withStart
+              + ". Or "
               + FORGET;
       case ID_USED ->
           "this client_id may have had an earlier session: use a new client_id. If that fails too,"
               + " use one with session_start "
               + currentIndex
+              + ". Or "
               + FORGET;
       case ID_FORM ->
-          "a client_id of 32 hex digits needs session_start once sessions were evicted"
+          "the cluster does not know which ids of 32 hex digits it evicted below format level 8"
               + withStart
-              + ". Or use a new id of another form";
+              + ", or of another form. Or, once it has level 8, "
+              + FORGET;
       case SESSION_START ->
           "this session_start does not rule out an earlier session of the client_id" + withStart;
     };

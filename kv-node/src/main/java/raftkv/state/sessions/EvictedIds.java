@@ -1,13 +1,16 @@
 package raftkv.state.sessions;
 
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.state.model.ItemHash;
+import raftkv.state.model.RequestIdentity;
 import raftkv.state.store.HashSum;
 
 /**
- * A Bloom filter of the client ids of evicted sessions (ADR 133). It may contain an id that was
- * never added, but never lacks one that was.
+ * The Bloom filters of the client ids of evicted sessions (ADR 133). A filter may contain an id
+ * that was never added, but never lacks one that was. Filter 1, which may be missing, is for ids of
+ * 32 hex digits, and filter 0 for all others. Their pages are numbered as one sequence.
  *
  * <p>All bits of an id are in one page. A page exists once it has a bit, and never changes: adding
  * an id replaces it. So a {@link #copy} shares the pages, and any thread may read it while the loop
@@ -17,10 +20,16 @@ import raftkv.state.store.HashSum;
  * (docs/internals/storage-format.md).
  */
 public final class EvictedIds {
-  public static final int PAGES = 4_096;
+  public static final int MAX_FILTERS = 2;
   public static final int PAGE_BYTES = 256;
 
-  /** Gives the fewest false hits at about 400,000 ids, where they near one in 10,000. */
+  /** In each filter. */
+  private static final int PAGES = 4_096;
+
+  /** With this many ids in a filter, its false hits near one in 10,000. */
+  private static final int CAPACITY = 400_000;
+
+  /** Gives the fewest false hits at that capacity. */
   private static final int BITS_PER_ID = 12;
 
   private static final long TABLE_HEAP_BYTES = PAGES * 4L;
@@ -28,25 +37,46 @@ public final class EvictedIds {
   /** With the header of its array. That is also more than its item in a snapshot takes. */
   private static final long PAGE_HEAP_BYTES = PAGE_BYTES + 16L;
 
-  /** The most that {@link #heapBytes} can become. */
+  /** The most that {@link #heapBytes} can become for each filter. */
   public static final long MAX_HEAP_BYTES = TABLE_HEAP_BYTES + PAGES * PAGE_HEAP_BYTES;
 
   private final byte[] @Nullable [] pages;
+
+  /** The number of bits that are set, for each filter. */
+  private final int[] setBits;
+
   private int pageCount;
 
-  /** Creates an empty filter. */
-  public EvictedIds() {
-    this(new byte[PAGES][], 0);
+  /** Creates that many empty filters. */
+  public EvictedIds(int filters) {
+    this(new byte[filters * PAGES][], new int[filters], 0);
   }
 
-  private EvictedIds(byte[] @Nullable [] pages, int pageCount) {
+  private EvictedIds(byte[] @Nullable [] pages, int[] setBits, int pageCount) {
     this.pages = pages;
+    this.setBits = setBits;
     this.pageCount = pageCount;
   }
 
+  static int filterOf(Bytes clientId) {
+    return RequestIdentity.hasGeneratedForm(clientId) ? 1 : 0;
+  }
+
+  public int filters() {
+    return setBits.length;
+  }
+
+  boolean hasFilterFor(Bytes clientId) {
+    return filterOf(clientId) < filters();
+  }
+
+  /** True for every id whose filter is missing. */
   boolean mayContain(Bytes clientId) {
+    if (!hasFilterFor(clientId)) {
+      return true;
+    }
     ItemHash source = sourceOfBits(clientId);
-    byte[] page = pages[pageOf(source)];
+    byte[] page = pages[pageOf(clientId, source)];
     if (page == null) {
       return false;
     }
@@ -59,10 +89,10 @@ public final class EvictedIds {
     return true;
   }
 
-  /** Adds an id, and updates the state hash. */
+  /** Adds an id whose filter exists, and updates the state hash. */
   void add(Bytes clientId, HashSum sum) {
     ItemHash source = sourceOfBits(clientId);
-    int number = pageOf(source);
+    int number = pageOf(clientId, source);
     byte[] before = pages[number];
     byte[] after = before == null ? new byte[PAGE_BYTES] : before.clone();
     for (int i = 0; i < BITS_PER_ID; i++) {
@@ -80,8 +110,8 @@ public final class EvictedIds {
     return new ItemHash(ItemHash.FILTER_BITS).bytes(clientId);
   }
 
-  private static int pageOf(ItemHash source) {
-    return Math.floorMod(source.high(), PAGES);
+  private static int pageOf(Bytes clientId, ItemHash source) {
+    return filterOf(clientId) * PAGES + Math.floorMod(source.high(), PAGES);
   }
 
   private static int nextBit(ItemHash source, int round) {
@@ -100,7 +130,27 @@ public final class EvictedIds {
   /** Stores a page, without updating the state hash. The caller must not change it afterwards. */
   public void setPage(int number, byte[] page) {
     pageCount += pages[number] == null ? 1 : 0;
+    setBits[number / PAGES] += bitsIn(page) - bitsIn(pages[number]);
     pages[number] = page;
+  }
+
+  private static int bitsIn(byte @Nullable [] page) {
+    return page == null ? 0 : BitSet.valueOf(page).cardinality();
+  }
+
+  /** Estimates the used share of a filter's capacity, up to 1. A missing filter is full. */
+  double usedShare(int filter) {
+    if (filter >= filters()) {
+      return 1;
+    }
+    double bits = (double) PAGES * PAGE_BYTES * Byte.SIZE;
+    double ids = bits / BITS_PER_ID * Math.log(bits / (bits - setBits[filter]));
+    return Math.min(1, ids / CAPACITY);
+  }
+
+  /** The number after that of the last page. */
+  public int endOfPages() {
+    return pages.length;
   }
 
   /** The number of pages that have a bit. */
@@ -109,18 +159,20 @@ public final class EvictedIds {
   }
 
   long heapBytes() {
-    return TABLE_HEAP_BYTES + pageCount * PAGE_HEAP_BYTES;
+    return filters() * TABLE_HEAP_BYTES + pageCount * PAGE_HEAP_BYTES;
   }
 
   EvictedIds copy() {
-    return new EvictedIds(pages.clone(), pageCount);
+    return new EvictedIds(pages.clone(), setBits.clone(), pageCount);
   }
 
-  /** Computes the filter's part of the state hash. An empty filter has one too. */
+  /** Computes the filters' part of the state hash. An empty filter has one too. */
   public HashSum hash() {
     HashSum sum = new HashSum();
-    sum.add(new ItemHash(ItemHash.FILTER));
-    for (int number = 0; number < PAGES; number++) {
+    for (int filter = 0; filter < filters(); filter++) {
+      sum.add(new ItemHash(ItemHash.FILTER));
+    }
+    for (int number = 0; number < pages.length; number++) {
       byte[] page = pages[number];
       if (page != null) {
         sum.add(hashOf(number, page));

@@ -75,12 +75,14 @@ public final class Sessions {
   /** The highest creation index of an evicted session, 0 if there is none. */
   private long evictedThrough;
 
-  /** Whether the state has level 7, so that its first eviction begins the filter. */
-  private boolean remembersEvictedIds;
+  /** The number of filters that the state's level has, and that its first eviction begins. */
+  private int filtersOfLevel;
+
+  private final FilterDemand demand = new FilterDemand();
 
   /**
-   * The ids of all evicted sessions, except those of kv-client's own form. Null before the first
-   * eviction, and while the state {@linkplain #isBarred is barred} (ADR 133).
+   * The ids of evicted sessions. Null before the first eviction, and while the state {@linkplain
+   * #isBarred is barred} (ADR 133).
    */
   private @Nullable EvictedIds evictedIds;
 
@@ -124,8 +126,9 @@ public final class Sessions {
   /** Sets the limits from level 2 on. From level 5 on, answers above them are dropped at once. */
   public void limit(ModelLimits agreed, int level) {
     modelLimits = agreed;
-    remembersEvictedIds = FormatLevel.of(level).remembersEvictedIds();
-    if (FormatLevel.of(level).budgetsSessions()) {
+    FormatLevel format = FormatLevel.of(level);
+    filtersOfLevel = format.remembersHexIds() ? 2 : format.remembersEvictedIds() ? 1 : 0;
+    if (format.budgetsSessions()) {
       answerHeapBudget = MemoryPlan.storedAnswers(agreed.online().smallestHeap());
       sessionHeapBudget = MemoryPlan.sessions(agreed.online().smallestHeap());
       keepWithinBudget();
@@ -156,12 +159,17 @@ public final class Sessions {
     return evictedThrough > 0 && evictedIds == null;
   }
 
-  /** Returns a copy of the filter that any thread may read, or null if there is none. */
+  /** How close new ids without {@code session_start} are to being refused, from 0 to 1. */
+  public double usedShareOfIds() {
+    return evictedThrough == 0 ? 0 : demand.usedShare(evictedIds);
+  }
+
+  /** Returns a copy of the filters that any thread may read, or null if there is none. */
   public @Nullable EvictedIds captureEvictedIds() {
     return evictedIds == null ? null : evictedIds.copy();
   }
 
-  /** Lifts the bar, and empties the filter. */
+  /** Lifts the bar, and empties the filters. */
   public void forgetEvictedIds() {
     if (evictedThrough > 0) {
       beginFilter();
@@ -172,7 +180,7 @@ public final class Sessions {
     if (evictedIds != null) {
       hash.subtract(evictedIds.hash());
     }
-    evictedIds = new EvictedIds();
+    evictedIds = new EvictedIds(filtersOfLevel);
     hash.add(evictedIds.hash());
   }
 
@@ -218,7 +226,7 @@ public final class Sessions {
         + requests * REJECTION_BYTES
         + limits.maxStoredAnswerBytes()
         + (modelLimits == null ? 0 : modelLimits.maxLargeAnswerBytes())
-        + (remembersEvictedIds ? EvictedIds.MAX_HEAP_BYTES : 0);
+        + filtersOfLevel * EvictedIds.MAX_HEAP_BYTES;
   }
 
   /** The size of the stored answers that may be dropped. */
@@ -497,6 +505,7 @@ public final class Sessions {
   private @Nullable SessionSlot use(RequestIdentity request, long index) {
     SessionSlot slot = byClient.get(request.clientId());
     if (slot == null) {
+      demand.onUnknownId(request);
       return mayBeEvicted(request.clientId(), request.sessionStart(), index)
           ? null
           : open(request, index);
@@ -537,21 +546,19 @@ public final class Sessions {
 
   /** Whether an id without a session has certainly never had one. */
   private boolean isUnused(Bytes clientId) {
-    return evictedThrough == 0
-        || (evictedIds != null
-            && !RequestIdentity.hasGeneratedForm(clientId)
-            && !evictedIds.mayContain(clientId));
+    return evictedThrough == 0 || (evictedIds != null && !evictedIds.mayContain(clientId));
   }
 
   /** Ignores the id's present session, which may be another user's (safety rule 14.5). */
   private ExpiryCause causeOfExpiry(RequestIdentity request) {
-    if (!remembersEvictedIds) {
+    if (filtersOfLevel == 0) {
       return ExpiryCause.IDS_UNKNOWN;
     }
     if (request.sessionStart() != 0) {
       return ExpiryCause.SESSION_START;
     }
-    if (RequestIdentity.hasGeneratedForm(request.clientId())) {
+    int filters = evictedIds == null ? filtersOfLevel : evictedIds.filters();
+    if (EvictedIds.filterOf(request.clientId()) >= filters) {
       return ExpiryCause.ID_FORM;
     }
     return isBarred() ? ExpiryCause.IDS_UNKNOWN : ExpiryCause.ID_USED;
@@ -597,10 +604,10 @@ public final class Sessions {
   private void recordEviction(Session victim) {
     if (evictedThrough > 0) {
       hash.subtract(evictedThroughHash());
-    } else if (remembersEvictedIds) {
+    } else if (filtersOfLevel > 0) {
       beginFilter();
     }
-    if (evictedIds != null && !RequestIdentity.hasGeneratedForm(victim.clientId)) {
+    if (evictedIds != null && evictedIds.hasFilterFor(victim.clientId)) {
       evictedIds.add(victim.clientId, hash);
     }
     evictedThrough = Math.max(evictedThrough, victim.createIndex);

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import raftkv.api.ApiServer;
 import raftkv.api.BackupStream;
 import raftkv.api.Call;
@@ -71,8 +72,8 @@ import raftkv.proto.kv.v1.TransferLeadershipRequest;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
+import raftkv.service.UserService;
 import raftkv.state.KvStateMachine;
-import raftkv.state.model.ForgetClientIds;
 import raftkv.state.model.KvCommand;
 
 /** The service for operators. */
@@ -90,12 +91,13 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final Diagnostics diagnostics;
   private final StatusMessages statuses;
   private final HealthMonitor health;
+  private final UserService users;
 
-  ClusterCalls(ApiServer.Node node, DataRequests data, ApiServer.OpenCalls open) {
+  ClusterCalls(ApiServer.Node node, DataRequests data, ApiServer.Shared shared) {
     this.data = data;
     this.requests = node.requests();
     this.members = new MemberCalls(node.requests(), data, new MemberMessages(node.endpoints()));
-    this.logs = new LogStreams(node, data, open);
+    this.logs = new LogStreams(node, data, shared.open());
     this.activity = new ActivityCalls(data);
     this.machine = node.machine();
     this.endpoints = node.endpoints();
@@ -103,6 +105,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     this.diagnostics = node.diagnostics();
     this.statuses = new StatusMessages(node);
     this.health = node.health();
+    this.users = shared.users();
     this.errors = data.errors();
     this.loop = node.loop();
   }
@@ -256,12 +259,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   public void forgetClientIds(
       ForgetClientIdsRequest request, StreamObserver<ForgetClientIdsResponse> observer) {
     Call<ForgetClientIdsResponse> call = data.call(request, observer);
-    call.run(
-        () ->
-            write(
-                new ForgetClientIds(),
-                call,
-                header -> ForgetClientIdsResponse.newBuilder().setHeader(header).build()));
+    long deadline = Call.answerBy(requests.nowNanos());
+    Supplier<ForgetClientIdsResponse> response =
+        () -> ForgetClientIdsResponse.newBuilder().setHeader(data.header()).build();
+    Runnable forget = () -> users.forgetClientIds(deadline, call, response);
+    call.run(() -> data.whenAtLevel(FormatLevel.EVICTED_IDS, deadline, call, forget));
   }
 
   private <A> void write(

@@ -156,7 +156,8 @@ final class HealthMessages {
         status.getDataQuotaBytes(),
         status.getStoredLogBytes() + status.getValueFileBytes(),
         status.getDiskFreeBytes(),
-        usage.getHistoryAgeMs());
+        usage.getHistoryAgeMs(),
+        status.getClientIdsUsed());
   }
 
   /** The response without its header. */

@@ -28,7 +28,7 @@ public final class KvServices {
     return new ApiServer.Api(
         List.of(
             ServiceMethods.changed(kv, method -> guardedIfWatch(method, guard)),
-            new ClusterCalls(node, data, shared.open()).bindService()),
+            new ClusterCalls(node, data, shared).bindService()),
         refusal -> shared.errors().ofWrite(refusal, node.requests()::header));
   }
 

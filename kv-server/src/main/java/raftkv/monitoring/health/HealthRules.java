@@ -20,6 +20,7 @@ import raftkv.units.Ages;
 /** Derives the cluster's health from one observation. The only place that judges health. */
 public final class HealthRules {
   static final long CERTIFICATE_WARNING_DAYS = 30;
+  private static final int CLIENT_IDS_WARNING_PERCENT = 50;
 
   private final Observation observation;
   private final Context context;
@@ -57,6 +58,7 @@ public final class HealthRules {
     boolean available = checkQuorum();
     observation.members().forEach(member -> check(member, available));
     checkClusterWide();
+    checkClientIds();
     checkBackupAge();
     if (available) {
       checkArchive();
@@ -226,6 +228,23 @@ public final class HealthRules {
       String risk = "passwords and tokens can be read on the network";
       problems.add(
           new Problem(Kind.AUTH_WITHOUT_TLS, null, "authentication is on without TLS: " + risk));
+    }
+  }
+
+  /** A member that has restarted may not know yet, so the highest figure counts. */
+  private void checkClientIds() {
+    int percent = 0;
+    for (NodeReport report : observation.reports()) {
+      if (report.capacity() != null) {
+        percent = Math.max(percent, (int) (100 * report.capacity().clientIdsUsed()));
+      }
+    }
+    if (percent >= CLIENT_IDS_WARNING_PERCENT) {
+      String state = percent < 100 ? percent + "% used up" : "being refused";
+      String text =
+          ("client ids without session_start are " + state)
+              + ": use one id per process, send session_start, or see 'kv-cli help forget-client-ids'";
+      problems.add(new Problem(Kind.CLIENT_IDS_RUNNING_OUT, null, text));
     }
   }
 

@@ -50,6 +50,7 @@ public record NodeReport(
    * @param dataBytes the live data in memory and on disk; the store is full above {@code
    *     quotaBytes}, unless that is 0
    * @param storedBytes the size of its WAL and value files
+   * @param clientIdsUsed from 0 to 1, where new ids without {@code session_start} are refused
    */
   public record Capacity(
       long indexBytes,
@@ -58,5 +59,6 @@ public record NodeReport(
       long quotaBytes,
       long storedBytes,
       long freeDiskBytes,
-      long historyAgeMillis) {}
+      long historyAgeMillis,
+      double clientIdsUsed) {}
 }

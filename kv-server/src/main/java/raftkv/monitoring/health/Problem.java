@@ -28,6 +28,8 @@ public record Problem(Kind kind, @Nullable NodeId member, String description) {
     /** The member works, but not at the address that the membership records. */
     MEMBER_MOVED(HealthState.HEALTHY),
     CERTIFICATE_EXPIRING(HealthState.HEALTHY),
+    /** A program sends no {@code session_start}, and will have its new ids refused. */
+    CLIENT_IDS_RUNNING_OUT(HealthState.HEALTHY),
     /** The archiver does not report, or does not keep up. */
     ARCHIVE_BEHIND(HealthState.HEALTHY),
     /** The archive has a recent gap or a damaged file, or records no times. */

@@ -183,4 +183,17 @@ class HealthRulesTest {
     assertThat(HealthRules.evaluate(removed, new HealthRules.Context(0, NOW, BackupStatus.NONE)))
         .isEqualTo(ClusterHealth.unknown("this node is not a member: removed"));
   }
+
+  @Test
+  void anyMemberCanWarnOfClientIds() {
+    String remedies =
+        ": use one id per process, send session_start, or see 'kv-cli help forget-client-ids'";
+    String start = "client_ids_running_out: client ids without session_start are ";
+    cluster.node(3).clientIdsUsed = 0.499;
+    assertHealth(HEALTHY, 1);
+    cluster.node(3).clientIdsUsed = 0.5;
+    assertHealth(HEALTHY, 1, start + "50% used up" + remedies);
+    cluster.node(2).clientIdsUsed = 1;
+    assertHealth(HEALTHY, 1, start + "being refused" + remedies);
+  }
 }

@@ -29,6 +29,7 @@ final class ObservationFixture {
     String condition = "";
     long certificateEndMillis;
     long lastBackupMillis;
+    double clientIdsUsed;
     boolean acceptsPlaintextPasswords;
     @Nullable String movedTo;
 
@@ -50,7 +51,7 @@ final class ObservationFixture {
               Condition.parse(condition),
               new NodeReport.Replication(leads, term, committed, reached, counts),
               "",
-              null,
+              new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, clientIdsUsed),
               certificateEndMillis,
               new BackupStatus(
                   lastBackupMillis, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive()),

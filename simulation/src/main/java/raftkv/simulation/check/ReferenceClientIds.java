@@ -19,8 +19,9 @@ import raftkv.state.model.RequestOutcome;
 
 /**
  * Checks that the first request of a client id, if it has no {@code session_start}, is refused
- * exactly while the state is barred (ADR 133). The model keeps every id, and a run has too few of
- * them for a false hit of the product's filter. {@link ExactlyOnce} checks the ids that return.
+ * exactly while ids of its form are barred (ADR 133). The model keeps every id, and a run has too
+ * few of them for a false hit of the product's filter. {@link ExactlyOnce} checks the ids that
+ * return.
  */
 final class ReferenceClientIds {
   private static final String CHECKER = "client ids";
@@ -28,7 +29,8 @@ final class ReferenceClientIds {
   private final Violations violations;
   private final Set<Bytes> used = new HashSet<>();
   private int maxSessions;
-  private boolean barred;
+  private boolean barsHexIds;
+  private boolean barsOtherIds;
 
   ReferenceClientIds(Violations violations) {
     this.violations = violations;
@@ -38,7 +40,8 @@ final class ReferenceClientIds {
     if (entry.kind() == EntryKind.SETTINGS) {
       maxSessions = KvLimits.decode(Settings.decode(entry.body()).limits()).maxSessions();
     } else if (answer instanceof ForgetClientIds.Done) {
-      barred = false;
+      barsOtherIds = false;
+      barsHexIds &= !level.remembersHexIds();
     } else if (answer != null && !(answer instanceof KvAnswer.UnknownCaller)) {
       RequestIdentity request = CommandCodec.decode(entry.body()).identity();
       if (request != null && !used.contains(request.clientId())) {
@@ -49,13 +52,16 @@ final class ReferenceClientIds {
 
   private void onNewId(
       LogEntry entry, RequestIdentity request, boolean refused, FormatLevel level) {
+    boolean barred =
+        RequestIdentity.hasGeneratedForm(request.clientId()) ? barsHexIds : barsOtherIds;
     if (request.sessionStart() == 0 && refused != barred) {
       String verdict = refused ? " is refused without a bar" : " passes the bar";
       throw violations.violated(CHECKER, "the new client id of " + entry + verdict);
     }
     if (!refused) {
       used.add(Bytes.wrap(request.clientId().toByteArray()));
-      barred |= used.size() > maxSessions && !level.remembersEvictedIds();
+      barsOtherIds |= hasEvicted() && !level.remembersEvictedIds();
+      barsHexIds |= hasEvicted() && !level.remembersHexIds();
     }
   }
 

@@ -41,7 +41,11 @@ final class ClientSessions {
   /** Replaces the current session by a new one. */
   void open(long sessionStart) {
     opened++;
-    String id = "client-" + client + "." + opened;
+    // Ids of 32 hex digits have a filter of their own.
+    String id =
+        opened % 3 == 0
+            ? "%016x%016x".formatted(client, opened)
+            : "client-" + client + "." + opened;
     if (style == ClientBehavior.Style.WINDOWED) {
       window = new SessionWindow(id, sessionStart, WIDTH);
     } else {
