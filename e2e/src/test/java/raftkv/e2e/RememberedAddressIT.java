@@ -37,7 +37,10 @@ class RememberedAddressIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
-  /** For each line of input, writes a key and prints the cluster that has acknowledged it. */
+  /**
+   * For each line of input, writes with a lasting client and a new one. Prints who has acknowledged
+   * it.
+   */
   static final class Writer {
     private Writer() {}
 
@@ -48,7 +51,13 @@ class RememberedAddressIT {
       try (KvClient client = KvClient.builder(config).connect()) {
         new BufferedReader(new InputStreamReader(System.in, UTF_8))
             .lines()
-            .forEach(key -> System.out.println(put(client, key)));
+            .forEach(
+                key -> {
+                  try (KvClient another = KvClient.connect(config)) {
+                    String cluster = put(client, key);
+                    System.out.println(cluster.equals(put(another, key)) ? cluster : FAILED);
+                  }
+                });
       }
     }
 

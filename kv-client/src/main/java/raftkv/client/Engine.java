@@ -44,7 +44,7 @@ final class Engine implements AutoCloseable {
   private final LeaderMap leaders;
   private final LeaderQuestions questions;
   private final Login login;
-  private final KnownCluster cluster;
+  private final ClusterCheck cluster;
   private final RandomGenerator random = new SplittableRandom();
   private final SessionPool sessions;
   private final SeenIndex seenIndex;
@@ -81,7 +81,7 @@ final class Engine implements AutoCloseable {
     this.leaders = new LeaderMap(configured.stream().map(Endpoint::toString).toList());
     this.questions = new LeaderQuestions(this);
     this.login = new Login(this, credentials);
-    this.cluster = new KnownCluster(credentials != null);
+    this.cluster = new ClusterCheck(config.endpoints(), credentials != null);
     this.sessions = new SessionPool(this);
     this.seenIndex = new SeenIndex(this);
     this.timer = new SharedTimer(loop, this::wakePending);
@@ -119,7 +119,7 @@ final class Engine implements AutoCloseable {
     return random;
   }
 
-  KnownCluster cluster() {
+  ClusterCheck cluster() {
     return cluster;
   }
 

@@ -21,7 +21,7 @@ public final class LogStream implements AutoCloseable {
   private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(10);
 
   private final ClientLoop loop;
-  private final KnownCluster cluster;
+  private final ClusterCheck cluster;
   private final Endpoint node;
   private final long afterIndex;
   private final Inbox<FollowLogResponse> inbox;

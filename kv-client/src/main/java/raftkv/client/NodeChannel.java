@@ -75,7 +75,7 @@ final class NodeChannel {
       @Nullable ClientTls tls,
       @Nullable String serverName,
       Dialer dialer,
-      KnownCluster cluster) {
+      ClusterCheck cluster) {
     name = address.toString();
     this.loop = loop;
     this.dialer = dialer;

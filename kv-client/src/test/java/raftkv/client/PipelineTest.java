@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +40,7 @@ class PipelineTest {
             null,
             null,
             new Dialer(new SplittableRandom(1), 0),
-            new KnownCluster(false));
+            new ClusterCheck(List.of(), false));
     pipeline = new Pipeline(node, loop);
   }
 

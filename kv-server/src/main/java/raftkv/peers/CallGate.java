@@ -7,6 +7,7 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.CompositeCallCredentials;
+import io.grpc.ConnectivityState;
 import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -63,14 +64,26 @@ final class CallGate implements ClientInterceptor {
     CallGate gate = new CallGate(context, peer, secured && context.netty().usesNodeCertificates());
     AddressGate addressGate =
         new AddressGate(address, context.loop()::execute, gate::isOwnCluster, () -> {});
-    return context
-        .netty()
-        .channel(
-            peer,
-            address,
-            context.settings().limits().channel(),
-            secured,
-            builder -> addressGate.install(builder.intercept(gate)));
+    ManagedChannel channel =
+        context
+            .netty()
+            .channel(
+                peer,
+                address,
+                context.settings().limits().channel(),
+                secured,
+                builder -> addressGate.install(builder.intercept(gate)));
+    closeWith(channel, addressGate);
+    return channel;
+  }
+
+  private static void closeWith(ManagedChannel channel, AddressGate gate) {
+    ConnectivityState state = channel.getState(false);
+    if (state == ConnectivityState.SHUTDOWN) {
+      gate.close();
+    } else {
+      channel.notifyWhenStateChanged(state, () -> closeWith(channel, gate));
+    }
   }
 
   /** A blank node shows no id. It may be another cluster's founder, which a Hello would capture. */

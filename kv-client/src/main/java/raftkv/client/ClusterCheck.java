@@ -2,6 +2,10 @@ package raftkv.client;
 
 import io.grpc.Channel;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.AddressGate;
@@ -19,13 +23,23 @@ import raftkv.proto.kv.v1.StatusResponse;
  * The cluster of the latest response, and the check that a discovered or remembered address belongs
  * to a cluster (safety rule 13.19). Thread-safe.
  */
-final class KnownCluster implements AddressGate.Check {
+final class ClusterCheck implements AddressGate.Check {
   private static final int FOREIGN = 0;
 
+  private static final int MAX_ENDPOINTS = 1_024;
+
+  /**
+   * The cluster of each endpoint, the oldest entry first. Addresses are remembered for the whole
+   * process, so a new client needs this to connect while DNS is down.
+   */
+  private static final Map<String, String> OF_EARLIER_CLIENTS = new LinkedHashMap<>();
+
+  private final List<String> endpoints;
   private final boolean hasCredentials;
   private volatile String clusterId = "";
 
-  KnownCluster(boolean hasCredentials) {
+  ClusterCheck(List<String> endpoints, boolean hasCredentials) {
+    this.endpoints = endpoints;
     this.hasCredentials = hasCredentials;
   }
 
@@ -33,6 +47,32 @@ final class KnownCluster implements AddressGate.Check {
     String named = header.getClusterId();
     if (!named.isEmpty() && !named.equals(clusterId)) {
       clusterId = named;
+      share(named);
+    }
+  }
+
+  private void share(String cluster) {
+    synchronized (OF_EARLIER_CLIENTS) {
+      for (String endpoint : endpoints) {
+        OF_EARLIER_CLIENTS.remove(endpoint);
+        OF_EARLIER_CLIENTS.put(endpoint, cluster);
+        if (OF_EARLIER_CLIENTS.size() > MAX_ENDPOINTS) {
+          OF_EARLIER_CLIENTS.remove(OF_EARLIER_CLIENTS.keySet().iterator().next());
+        }
+      }
+    }
+  }
+
+  /** Empty unless all that is known about the endpoints agrees. */
+  private String ofEarlierClients() {
+    synchronized (OF_EARLIER_CLIENTS) {
+      List<String> known =
+          endpoints.stream()
+              .map(OF_EARLIER_CLIENTS::get)
+              .filter(Objects::nonNull)
+              .distinct()
+              .toList();
+      return known.size() == 1 ? known.get(0) : "";
     }
   }
 
@@ -49,9 +89,10 @@ final class KnownCluster implements AddressGate.Check {
 
   @Override
   public CompletableFuture<Boolean> isOwnCluster(Channel channel, long timeoutNanos) {
-    return clusterId.isEmpty()
+    String cluster = clusterId.isEmpty() ? ofEarlierClients() : clusterId;
+    return cluster.isEmpty()
         ? CompletableFuture.completedFuture(false)
-        : nodeAt(channel, clusterId, timeoutNanos).thenApply(node -> node != FOREIGN);
+        : nodeAt(channel, cluster, timeoutNanos).thenApply(node -> node != FOREIGN);
   }
 
   /**
