@@ -1,7 +1,6 @@
 package raftkv.bucket;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collection;
@@ -13,6 +12,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.archive.Archive;
+import raftkv.archive.Base;
 import raftkv.archive.FileName;
 
 /**
@@ -52,17 +53,37 @@ public final class Contents {
     return contents;
   }
 
-  /** A local archive, such as a downloaded bucket. Only indexes count there, not file times. */
-  public static Contents of(Path archive) throws IOException {
+  /**
+   * A local archive with single backups in it, such as a downloaded bucket. File times do not
+   * count.
+   *
+   * @param cluster whose files count; null for the only cluster
+   * @return empty if there is no single backup, or a cluster has to be chosen first
+   */
+  public static Contents of(Path directory, @Nullable String cluster) throws IOException {
     Contents contents = new Contents();
-    contents.backups = SingleBackup.in(archive);
-    try (Stream<Path> files = Files.list(archive)) {
-      files
-          .map(file -> FileName.parse(String.valueOf(file.getFileName())))
-          .filter(Objects::nonNull)
-          .forEach(name -> contents.add(name, 0));
+    List<SingleBackup> all = SingleBackup.in(directory);
+    if (all.isEmpty()) {
+      return contents;
+    }
+    Archive archive = Archive.survey(directory, Objects.requireNonNullElse(cluster, ""), Set.of());
+    if (cluster != null || archive.clusterIds().size() == 1) {
+      archive.chains().forEach(chain -> contents.add(FileName.ofBase(chain.base().index()), 0));
+      archive.log().forEach(segment -> contents.add(segment.name(), 0));
+      contents.backups =
+          all.stream()
+              .filter(one -> cluster == null || mayBeOf(cluster, directory.resolve(one.name())))
+              .toList();
     }
     return contents;
+  }
+
+  private static boolean mayBeOf(String cluster, Path backup) {
+    try {
+      return Base.open(backup).clusterId().equals(cluster);
+    } catch (IOException unreadable) {
+      return true;
+    }
   }
 
   /**

@@ -106,8 +106,9 @@ public final class Downloads implements AutoCloseable {
   private Input local(String word, ArchiveOptions options) {
     Path path = Path.of(word);
     try {
-      if (options.cluster() == null && Files.isReadable(path) && Archive.isArchive(path)) {
-        new NewerData(call, word).refuse(Contents.of(path), options, path::resolve);
+      if (Files.isReadable(path) && Archive.isArchive(path)) {
+        new NewerData(call, word)
+            .refuse(Contents.of(path, options.cluster()), options, path::resolve);
       }
     } catch (IOException failed) {
       throw unavailable(failed);

@@ -47,6 +47,12 @@ record NewerData(Invocation call, String source) {
   private String choiceOf(SingleBackup backup, Function<String, Object> place) {
     String file = place.apply(backup.name()).toString();
     List<String> arguments = new ArrayList<>(isDrill() ? List.of(source) : call.arguments());
+    // A file has only one cluster, and does not take this option.
+    int cluster = arguments.indexOf(ArchiveOptions.CLUSTER);
+    if (cluster >= 0) {
+      arguments.subList(cluster, cluster + 2).clear();
+    }
+    arguments.removeIf(argument -> argument.startsWith(ArchiveOptions.CLUSTER + "="));
     arguments.replaceAll(argument -> argument.equals(source) ? file : argument);
     return choice(backup.isRead() ? "index " + backup.index() : "an unknown index", arguments);
   }

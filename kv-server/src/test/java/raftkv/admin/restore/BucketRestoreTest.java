@@ -297,7 +297,10 @@ final class BucketRestoreTest extends ArchiveFixture {
     old.put("late", "x");
     old.backUpTo(archive.resolve(FileName.datedBackup(old.now)));
 
-    ToolRun refusal = run("restore", archive, "--id=1", "--data-dir", directory);
+    run("restore", archive, "--id=1", "--data-dir", directory).expect(USAGE);
+    Object cluster = old.machine.clusterId();
+    ToolRun refusal =
+        run("restore", archive, "--from-cluster", cluster, "--id=1", "--data-dir", directory);
 
     assertThat(choose(refusal, choice).out()).contains("at index " + (old.index() - choice));
   }
