@@ -1,58 +1,44 @@
-# Sourced by .ci/run, .ci/release and .ci/lint, not run. A step either passes or ends the script: nothing is skipped.
-# shellcheck shell=bash disable=SC2034 # shares variables with its callers
+# The functions that jobs.mk and the scripts in this directory share. Sourced, not run.
+# shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 
-step_name=
-background=()
-logs=$(mktemp -d)
-trap finish EXIT
-trap 'exit 130' INT TERM HUP PIPE
+jobs=$PWD/target/jobs
+# A line for each run of a job: the tree, the name, the outcome, and the wall and CPU time in seconds.
+results=$jobs/results
 
 die() {
   echo "$0: $*" >&2
   exit 1
 }
 
-# --- steps
+# --- jobs
 
-minutes() { printf '%d:%02d' $(($1 / 60)) $(($1 % 60)); }
+# Prints the hash of the working tree, which is that of HEAD's tree unless there are changes.
+tree_hash() (
+  cp "$(git rev-parse --git-path index)" "$jobs/index"
+  export GIT_INDEX_FILE=$jobs/index
+  git add --all && git write-tree
+)
 
-# Prints how long the current step took, if there is one. `grep '^-- '` on a log lists all times. Maven's output ends in
-# the middle of a line.
-end_step() {
-  [ -z "$step_name" ] || printf '\n-- %s %s\n' "$(minutes $((SECONDS - step_started)))" "$step_name"
-  step_name=
+begin_jobs() {
+  from_debian make=make
+  mkdir -p "$jobs"
+  touch "$results"
+  CI_TREE=$(tree_hash)
+  export CI_TREE
+  earlier_results=$(wc -l <"$results")
+  echo "tree $CI_TREE; each job writes to $jobs/JOB.log"
+  trap summarize EXIT
+  trap 'exit 130' INT TERM HUP
 }
 
-step() {
-  end_step
-  step_name=$*
-  step_started=$SECONDS
-  printf '\n== %s\n' "$step_name"
-}
+run_jobs() { make -f .ci/jobs.mk --keep-going --jobs --output-sync "$@"; }
 
-finish() {
-  local status=$? failed=$step_name
-  [ ${#background[@]} = 0 ] || kill "${background[@]}" 2>/dev/null || true
-  rm -rf "$logs"
-  end_step
-  echo "-- $(minutes $SECONDS) in all"
-  if [ $status = 0 ]; then echo "== all green"; else echo "== FAILED with code $status: $failed"; fi
+summarize() {
+  local status=$?
+  printf '\n%-28s %-7s %7s %7s\n' job outcome "wall, s" "CPU, s"
+  awk -v from="$earlier_results" 'NR > from {printf "%-28s %-7s %7d %7d\n", $2, $3, $4, $5}' "$results"
+  if [ $status = 0 ]; then echo "== all green after $SECONDS s"; else echo "== FAILED after $SECONDS s"; fi
   exit $status
-}
-
-# in_background COMMAND...: runs it with the CPU time that the other steps leave unused. Its process id is then in $!.
-in_background() {
-  (exec nice -n 19 "$@" >"$logs/$BASHPID" 2>&1 </dev/null) &
-  background[$!]=$!
-}
-
-# await_background PID: prints the command's output, and fails if it failed.
-await_background() {
-  local status=0
-  wait "$1" || status=$?
-  unset "background[$1]"
-  cat "$logs/$1"
-  return $status
 }
 
 # --- programs
@@ -83,7 +69,8 @@ from_conda() {
 install_test_programs() {
   [ "$(id -u)" = 0 ] || die "needs root, to mount file systems and to create network namespaces"
   from_debian mkfs.ext4=e2fsprogs mkfs.btrfs=btrfs-progs mkfs.xfs=xfsprogs promtool=prometheus busybox=busybox-static \
-    chromium=chromium rclone=rclone ip=iproute2 openssl=openssl curl=curl script=bsdutils npm=npm jq=jq ps=procps
+    chromium=chromium rclone=rclone ip=iproute2 openssl=openssl curl=curl script=bsdutils npm=npm jq=jq ps=procps \
+    /usr/bin/time=time
   bench/peers.sh etcd etcdctl
   from_conda target/consul consul
   from_conda target/compose docker-compose
@@ -92,15 +79,30 @@ install_test_programs() {
 install_cloud_compiler() { from_debian gcc=gcc /usr/include/openssl/ssl.h=libssl-dev; }
 
 # The packages ship Java 25, so nodes are tested on it. JAVA25_HOME names a JDK that is not in /usr/lib/jvm.
-find_java25() {
-  java25=${JAVA25_HOME:-$(find /usr/lib/jvm -maxdepth 1 -name '*-25-*' | sed -n 1p)}
-  [ -x "$java25/bin/javac" ] || die "install a JDK 25, or set JAVA25_HOME"
+use_java25() {
+  default_jdk=${JAVA_HOME:-}
+  export JAVA25_HOME=${JAVA25_HOME:-$(find /usr/lib/jvm -maxdepth 1 -name '*-25-*' | sed -n 1p)}
+  [ -x "$JAVA25_HOME/bin/javac" ] || die "install a JDK 25, or set JAVA25_HOME"
+  export JAVA_HOME=$JAVA25_HOME
+}
+
+on_default_jdk() (
+  if [ -n "$default_jdk" ]; then JAVA_HOME=$default_jdk; else unset JAVA_HOME; fi
+  "$@"
+)
+
+with_postgres() { PATH=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1):$PATH "$@"; }
+
+with_docker() {
+  from_conda target/grpcurl grpcurl
+  PATH=$PWD/target/grpcurl/bin:$PATH .ci/docker "$@"
 }
 
 # --- builds and tests
 
-# The linters of everything but Java. Sets buf to the path of that program.
+# The linters of everything but Java.
 lint_other_languages() {
+  local buf
   install_cloud_compiler
   from_debian shellcheck=shellcheck cppcheck=cppcheck npm=npm
   from_conda target/actionlint actionlint
@@ -110,6 +112,12 @@ lint_other_languages() {
   target/actionlint/bin/actionlint
   "$buf" lint
   bench/cloud/lint
+}
+
+# It has a build directory of its own. It runs long enough for the C2 compiler, which .mvn/jvm.config turns off.
+lint_java() {
+  MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=4 -XX:FreqInlineSize=50 -XX:InlineSmallCode=500" \
+    mvn -B -Plint -DskipTests verify
 }
 
 # Runs a command whose Maven calls reuse the generated code, the runnable jars and their class archives.
@@ -123,11 +131,46 @@ with_short_lived_nodes() { KV_JAVA_OPTS=-XX:TieredStopAtLevel=1 "$@"; }
 # Runs a command that runs JUnit tests. A test that lacks a program aborts itself, and here that is a failure.
 without_skips() {
   rm -rf ./*/target/{surefire,failsafe}-reports
+  # The next job would delete the reports.
+  trap 'tar -czf "$jobs/$name-reports.tar.gz" ./*/target/*-reports || true' EXIT
   "$@"
   if grep -r --include='TEST-*.xml' '<skipped type=' ./*/target/*-reports; then die "these tests were skipped"; fi
   grep -rq --include='TEST-*.xml' '<testcase ' ./*/target/*-reports || die "no test ran"
 }
 
-build_packages() { JAVA_HOME=$java25 mvn -B -q -Pdist -Dmaven.test.skip -pl dist -am package; }
+# Goes on after a module has failed, so that it hides no failure of those that depend on it.
+verify_all_modules() {
+  mvn -B --fail-never verify "$@" | tee "$scratch/maven.log"
+  grep -q '^\[INFO\] BUILD SUCCESS' "$scratch/maven.log"
+}
 
-newest_release() { sed -n '$p' config/releases.txt; }
+long_tests() { without_skips without_rebuild verify_all_modules -Plong "$@"; }
+
+exhaustive_tests() {
+  local classes
+  classes=$(git grep -l '"exhaustive"' -- '*Test.java' '*IT.java' | sed 's|.*/||; s|\.java$||')
+  long_tests -Dexhaustive=true -Dtest.groups='any()|none()' \
+    -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=true \
+    -Dtest="$(grep 'Test$' <<<"$classes" | paste -sd ,)" -Dit.test="$(grep 'IT$' <<<"$classes" | paste -sd ,)"
+}
+
+process_test() { without_skips without_rebuild e2e/run "$@"; }
+
+upgrade() { without_rebuild with_short_lived_nodes e2e/upgrade "$@"; }
+
+build_packages() {
+  from_debian groff=groff-base
+  mvn -B -q -Pdist -Dmaven.test.skip -pl dist -am package
+}
+
+# Prints the release's directory. It gets no class archives, because making them starts nodes.
+build_release() { MAVEN_OPTS="${MAVEN_OPTS:-} -Dexec.skip=true" on_default_jdk e2e/build-release "$1"; }
+
+# compare_with TREE: both get an AOT cache, as in the packages. The other jobs run without one.
+compare_with() {
+  # shellcheck disable=SC2064 # the argument is gone by then
+  trap "rm -f kv-server/target/*.aot ${1@Q}/kv-server/target/*.aot" EXIT
+  dist/make-cache .
+  "$1/dist/make-cache" "$1"
+  bench/run compare "released=$1"
+}

@@ -24,7 +24,7 @@ class KillRunIT {
 
   @Test
   void killedLeadersCostNoWriteAndCauseNoStaleRead() throws IOException {
-    int kills = Integer.getInteger("kills", Boolean.getBoolean("exhaustive") ? 10 : 4);
+    int kills = Integer.getInteger("kills", 4);
     long start = System.nanoTime();
     try (Cluster cluster = Cluster.started(directory);
         Load load = Load.start(cluster)) {

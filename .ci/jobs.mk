@@ -1,0 +1,169 @@
+# Every check of the gate (.ci/run) and of a release (.ci/release). A target with a recipe is a job, which .ci/job runs
+# with the functions of steps.sh. All jobs use one build. A job's kind says what may run at the same time:
+#
+#   serial   The default. One at a time, because they run Maven in this tree, install programs or start many nodes.
+#   setup    The same, but it also runs if it has passed before.
+#   spare    It needs only CPU time, and takes what the others leave.
+#   alone    It measures time or rebuilds the tree, so no other job runs.
+
+kind = serial
+SHELL = .ci/job
+.SHELLFLAGS = $@ $(kind)
+MAKEFLAGS += --always-make --no-builtin-rules --silent
+.ONESHELL:
+
+all-releases := $(strip $(file <config/releases.txt))
+newest := $(lastword $(all-releases))
+
+# --- The build
+
+compile build: private kind = setup
+compile: ; on_default_jdk mvn -B -q -DskipTests -Dexec.skip -Pclients package
+build: compile; build_packages; bin/make-archives --if-missing
+
+test-programs patroni-programs lab-programs cloud-programs: private kind = setup
+test-programs: ; install_test_programs
+patroni-programs: ; from_debian patroni=patroni,python3-etcd,python3-idna pg_lsclusters=postgresql haproxy=haproxy faketime=faketime
+lab-programs: ; from_debian mmdebstrap=mmdebstrap ssh-keygen=openssh-client ip=iproute2 python3=python3
+cloud-programs: test-programs
+	install_cloud_compiler
+	from_debian python3=python3 haproxy=haproxy dnsmasq=dnsmasq-base
+	bench/peers.sh go-client
+
+newest-release: private kind = spare
+newest-release: ; build_release $(newest)
+older-releases: ; for release in $(filter-out $(newest),$(all-releases)); do build_release $$release; done
+
+built = build test-programs
+
+# --- The gate. Its first part also builds the tree.
+
+gate-first: default-tests lint-scripts alerts
+default-tests: test-programs; without_skips on_default_jdk mvn -B -T 2 verify
+lint-scripts: ; lint_other_languages
+alerts: test-programs; promtool test rules monitoring/alerts_test.yml
+
+gate-rest: lint-java simulator packages languages readme-calls failover partition api upgrade fuzz raft-page long-tests
+lint-java simulator: private kind = spare
+lint-java: ; on_default_jdk lint_java
+simulator: build; .ci/seeds --simulator
+packages: $(built); e2e/packages
+languages: $(built); e2e/languages
+readme-calls: $(built); e2e/readme-calls "$$(.ci/install-buf)"
+failover partition: $(built); with_short_lived_nodes demo/$@.sh
+api: build newest-release; e2e/compatibility $(newest)
+upgrade: $(built) newest-release; upgrade $(newest)
+fuzz: build; .ci/seeds --fuzz
+raft-page: build; simulation/plant raft-vote-for-shorter-log; bench/run elections --trials 10 --out "$$scratch/elections"
+long-tests: $(built); long_tests
+
+# --- The stages of a release. `.ci/release --help` prints the lines with two hashes.
+
+## bugs        the simulator finds every planted bug that is not marked open
+## seeds       500 seeds of the simulator
+bugs seeds: private kind = spare
+bugs: build; simulation/plant --jobs "$$(nproc)"
+seeds: build; .ci/seeds --release
+
+## tests       the tests with the tag `release`
+tests: $(built); long_tests -Dtest.groups=release -Dtest.excluded.groups= -Dexhaustive=true
+
+## exhaustive  the other long tests that have more repetitions, with all of them
+exhaustive: $(built); exhaustive_tests
+
+## endurance   kills, lost disks, archives and full disks, for minutes each
+endurance: kill-run wipe-run archive-run clients-run recovery-run
+kill-run: $(built); process_test KillRunIT -Dkills=50
+wipe-run: $(built); process_test WipeRunIT -Dwipes=20
+archive-run: $(built); process_test ArchiveRunIT -Drounds=10
+clients-run: $(built); process_test ClientsRunIT -Drun.seconds=300 -Dlock.seconds=4
+recovery-run: $(built); process_test RecoveryRun -Drun.minutes=10
+
+## deletion    every way of deleting frees a full disk
+deletion: deletion-4096 deletion-1024
+deletion-%: $(built); process_test DeletionRun -Drun.megabytes=$*
+
+## large       imports, restores and exports of gigabytes, and off-site copies that are days old
+large: large-import large-restore old-restore old-copy
+large-import large-restore: $(built); e2e/$@
+old-restore: $(built); e2e/large-restore --days 10
+old-copy: $(built); e2e/archive-copy --days 10
+
+## port        other suites, and Kubernetes with 500 MB, through --client-port
+port: port-suites port-kubernetes
+port-suites: $(built); without_skips without_rebuild e2e/client-port
+port-kubernetes: $(built); demo/kubernetes.sh --megabytes 500 --heap 512m
+
+## cloud       no elections or failures on thin links, slow disks and small containers; needs an idle machine
+cloud: $(addprefix cloud-,thin lossy replica slow stall starved memory upgrade)
+cloud-%: private kind = alone
+cloud-%: build cloud-programs; bench/run $*
+cloud-upgrade: build cloud-programs newest-release; bench/run upgrade "released=$$(build_release $(newest))"
+
+## clients     what kv-client, etcd's Go client and jetcd notice when a node fails, lags or stops; needs an idle machine
+clients: $(addprefix clients-,faults slow-node stops streams surroundings)
+clients-%: private kind = alone
+clients-%: build cloud-programs; bench/run $* --rounds 1
+clients-surroundings: build cloud-programs; bench/run surroundings --rounds 2
+
+## compare     speed, starts, overload and faults are no worse than in the newest release; needs an idle machine
+compare: private kind = alone
+compare: build cloud-programs newest-release; compare_with "$$(build_release $(newest))"
+
+## releases    APIs of every release, and rolling upgrades from each
+releases: older-apis upgrade-evicted upgrade-advertise upgrade-tls $(addprefix upgrade-full-,$(all-releases))
+older-apis: build older-releases; e2e/compatibility $(filter-out $(newest),$(all-releases))
+# A full store has no room for sessions, and this is the last release that forgets the evicted ones.
+upgrade-evicted: $(built) older-releases; upgrade b82c7787
+upgrade-advertise upgrade-tls: upgrade-%: $(built) older-releases; upgrade --$*
+upgrade-full-%: $(built) older-releases newest-release; upgrade --full $*
+
+## programs    etcd, Kubernetes, Patroni, S3, the Helm chart and every supported Spring Boot
+scripts = s3 s3-outage s3-refusals s3-manual s3-release s3-history helm
+programs: $(scripts) differential control-plane patroni s3-from-etcd s3-weeks-minio s3-weeks-seaweedfs spring-demo spring-versions
+$(scripts): $(built); e2e/$@
+differential: $(built); e2e/differential --programs 1000
+control-plane: $(built); demo/kubernetes.sh --megabytes 100
+patroni: $(built) patroni-programs; with_postgres demo/patroni.sh --from-etcd --kills 3
+s3-from-etcd: $(built); e2e/s3 --from-etcd
+s3-weeks-%: $(built); e2e/s3-weeks $*
+spring-demo: $(built); demo/spring.sh
+spring-versions: $(built); on_default_jdk without_rebuild e2e/spring/check --all
+
+## year        a cluster and its clients age by a year
+year: $(built) patroni-programs; with_postgres process_test YearRun
+
+## jdks        the default tests on JDK 21; on JDK 25 as an ordinary user, in awkward surroundings
+jdks: jdk-21 newcomer
+jdk-21:
+	from_conda target/jdk21 openjdk=21
+	git archive --prefix=tree/ "$$CI_TREE" | tar -x -C "$$scratch"
+	JAVA_HOME=$$PWD/target/jdk21/lib/jvm mvn -B -V -f "$$scratch/tree" verify
+newcomer: ; from_debian localedef=libc-bin locale-gen=locales; e2e/newcomer "$$CI_TREE"
+
+## windows     the default tests and a cluster on a Windows JDK, under Wine
+windows: private kind = alone
+windows: build; trap 'bin/make-archives --if-missing' EXIT; on_default_jdk e2e/windows
+
+## docker      the quick start, from a clone with CRLF
+docker: quick-start quick-start-tls docker-failover
+quick-start: $(built)
+	git diff --quiet HEAD || die "commit your changes first, because this job checks a clone"
+	git clone -q --config core.autocrlf=true . "$$scratch/clone"
+	with_docker "$$scratch/clone/e2e/quick-start"
+quick-start-tls: $(built); with_docker e2e/quick-start --tls
+docker-failover: $(built); with_docker demo/failover.sh --docker
+
+## systemd     the production guide, a restore and an upgrade, on machines with systemd
+systemd: systemd-guide systemd-upgrade
+systemd-guide: build lab-programs; e2e/lab/check-systemd guide dist/target/raftkv_*.deb dist/target/raftkv-*.tar.gz
+systemd-upgrade: build lab-programs newest-release
+	released=$$(build_release $(newest))
+	(cd "$$released" && build_packages)
+	e2e/lab/check-systemd upgrade "$$released"/dist/target/raftkv_*.deb dist/target/raftkv_*.deb
+
+## kubernetes  the Helm chart on real kubelets
+kubernetes: build lab-programs; .ci/docker e2e/lab/check-kubernetes
+
+## migration   Kubernetes moves from etcd and back
+migration: $(built) lab-programs; e2e/lab/check-migration dist/target/raftkv_*.deb
