@@ -157,7 +157,7 @@ final class HealthMessages {
         status.getStoredLogBytes() + status.getValueFileBytes(),
         status.getDiskFreeBytes(),
         usage.getHistoryAgeMs(),
-        status.getClientIdsUsed());
+        status.getClientIdsUsedPercent());
   }
 
   /** The response without its header. */

@@ -62,7 +62,7 @@ record StatusMessages(ApiServer.Node node) {
         .setKeyCount(machine.keyCount())
         .setSessionCount(machine.sessionCount())
         .setClientIdsBarred(machine.barsNewClientIds())
-        .setClientIdsUsed(machine.usedShareOfClientIds())
+        .setClientIdsUsedPercent((int) (100 * machine.usedShareOfClientIds()))
         .setLevel(machine.level())
         .setNewestLevel(machine.newestLevel())
         .setAuthEnabled(machine.auth().isEnabled())

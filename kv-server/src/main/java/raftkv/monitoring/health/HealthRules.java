@@ -236,7 +236,7 @@ public final class HealthRules {
     int percent = 0;
     for (NodeReport report : observation.reports()) {
       if (report.capacity() != null) {
-        percent = Math.max(percent, (int) (100 * report.capacity().clientIdsUsed()));
+        percent = Math.max(percent, report.capacity().clientIdsPercent());
       }
     }
     if (percent >= CLIENT_IDS_WARNING_PERCENT) {

@@ -50,7 +50,8 @@ public record NodeReport(
    * @param dataBytes the live data in memory and on disk; the store is full above {@code
    *     quotaBytes}, unless that is 0
    * @param storedBytes the size of its WAL and value files
-   * @param clientIdsUsed from 0 to 1, where new ids without {@code session_start} are refused
+   * @param clientIdsPercent how many are used; at 100, new ids without {@code session_start} are
+   *     refused
    */
   public record Capacity(
       long indexBytes,
@@ -60,5 +61,5 @@ public record NodeReport(
       long storedBytes,
       long freeDiskBytes,
       long historyAgeMillis,
-      double clientIdsUsed) {}
+      int clientIdsPercent) {}
 }

@@ -189,11 +189,11 @@ class HealthRulesTest {
     String remedies =
         ": use one id per process, send session_start, or see 'kv-cli help forget-client-ids'";
     String start = "client_ids_running_out: client ids without session_start are ";
-    cluster.node(3).clientIdsUsed = 0.499;
+    cluster.node(3).clientIdsPercent = 49;
     assertHealth(HEALTHY, 1);
-    cluster.node(3).clientIdsUsed = 0.5;
+    cluster.node(3).clientIdsPercent = 50;
     assertHealth(HEALTHY, 1, start + "50% used up" + remedies);
-    cluster.node(2).clientIdsUsed = 1;
+    cluster.node(2).clientIdsPercent = 100;
     assertHealth(HEALTHY, 1, start + "being refused" + remedies);
   }
 }

@@ -29,7 +29,7 @@ final class ObservationFixture {
     String condition = "";
     long certificateEndMillis;
     long lastBackupMillis;
-    double clientIdsUsed;
+    int clientIdsPercent;
     boolean acceptsPlaintextPasswords;
     @Nullable String movedTo;
 
@@ -51,7 +51,7 @@ final class ObservationFixture {
               Condition.parse(condition),
               new NodeReport.Replication(leads, term, committed, reached, counts),
               "",
-              new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, clientIdsUsed),
+              new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, clientIdsPercent),
               certificateEndMillis,
               new BackupStatus(
                   lastBackupMillis, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive()),
