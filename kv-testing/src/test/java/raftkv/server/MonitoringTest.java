@@ -97,7 +97,7 @@ class MonitoringTest {
           .hasSizeGreaterThan(15)
           .allMatch(name -> metrics.contains("# TYPE " + name.replace("_bucket", "") + " "));
       assertThat(matches("(?<=alert: )\\w+", alerts))
-          .hasSize(31)
+          .hasSize(32)
           .allMatch(alert -> manual.contains("| " + alert + " |"));
     }
   }
