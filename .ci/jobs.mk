@@ -43,7 +43,7 @@ default-tests: test-programs; without_skips on_default_jdk mvn -B -T 2 verify
 lint-scripts: ; lint_other_languages
 alerts: test-programs; promtool test rules monitoring/alerts_test.yml
 
-gate-rest: lint-java simulator packages languages readme-calls failover partition api upgrade fuzz raft-page long-tests
+gate-rest: lint-java simulator packages languages readme-calls failover partition api upgrade fuzz raft-page long-tests process-tests
 lint-java simulator: private kind = spare
 lint-java: ; on_default_jdk lint_java
 simulator: build; .ci/seeds --simulator
@@ -55,7 +55,9 @@ api: build newest-release; e2e/compatibility $(newest)
 upgrade: $(built) newest-release; upgrade $(newest)
 fuzz: build; .ci/seeds --fuzz
 raft-page: build; simulation/plant raft-vote-for-shorter-log; bench/run elections --trials 10 --out "$$scratch/elections"
-long-tests: $(built); long_tests
+long-tests: $(built); long_tests -DskipITs
+process-tests: $(built)
+	long_tests -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=true
 
 # --- The stages of a release. `.ci/release --help` prints the lines with two hashes.
 
