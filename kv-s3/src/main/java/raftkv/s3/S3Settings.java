@@ -5,6 +5,7 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Executors;
 import raftkv.bucket.ObjectStore;
 import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
@@ -48,7 +49,11 @@ public final class S3Settings implements ObjectStore.Provider {
     }
     Retries retries = new Retries(System::nanoTime, reasons);
     return new S3Store(
-        endpoint, () -> client(!endpoint.isEmpty(), retries, reasons), retries, reasons);
+        endpoint,
+        () -> client(!endpoint.isEmpty(), retries, reasons),
+        retries,
+        reasons,
+        Executors::newFixedThreadPool);
   }
 
   /** The CLI's variable for the region, which the SDK does not know. */

@@ -19,7 +19,11 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +58,9 @@ final class S3Store implements ObjectStore {
 
   private static final int MAX_PARTS = 10_000;
 
+  /** Without {@code --keep}, a bucket can have thousands of backups, and each costs a request. */
+  private static final int HEADS_IN_FLIGHT = 16;
+
   /** Cleaning up must not wait out an outage too. */
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -61,13 +68,20 @@ final class S3Store implements ObjectStore {
   private final Supplier<S3Client> clients;
   private final Retries retries;
   private final Reasons reasons;
+  private final IntFunction<ExecutorService> pools;
   private @Nullable S3Client client;
 
   private interface Call<T> {
     T make(S3Client s3) throws IOException;
   }
 
-  S3Store(String endpoint, Supplier<S3Client> clients, Retries retries, Reasons reasons) {
+  S3Store(
+      String endpoint,
+      Supplier<S3Client> clients,
+      Retries retries,
+      Reasons reasons,
+      IntFunction<ExecutorService> pools) {
+    this.pools = pools;
     this.endpoint = endpoint;
     this.clients = clients;
     this.retries = retries;
@@ -345,6 +359,27 @@ final class S3Store implements ObjectStore {
   @Override
   public byte[] head(BucketUrl object, int length) throws IOException {
     return call("read", object, s3 -> Download.head(s3, object, length));
+  }
+
+  @Override
+  public List<byte[]> heads(List<BucketUrl> objects, int length) throws IOException {
+    ExecutorService pool = pools.apply(HEADS_IN_FLIGHT);
+    try {
+      List<Future<byte[]>> reads =
+          objects.stream().map(object -> pool.submit(() -> head(object, length))).toList();
+      List<byte[]> heads = new ArrayList<>();
+      for (Future<byte[]> read : reads) {
+        heads.add(read.get());
+      }
+      return heads;
+    } catch (ExecutionException failed) {
+      throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted while reading the backups' headers", interrupted);
+    } finally {
+      pool.shutdownNow();
+    }
   }
 
   /** Leaves no file if it fails. */

@@ -8,8 +8,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -65,7 +68,11 @@ final class S3StoreTest {
   private static ObjectStore storeWith(Supplier<InputStream> bodies) {
     Reasons reasons = new Reasons(new Variables(Map.of()));
     return new S3Store(
-        "", () -> new EncryptedBucket(bodies), new Retries(() -> 0, reasons), reasons);
+        "",
+        () -> new EncryptedBucket(bodies),
+        new Retries(() -> 0, reasons),
+        reasons,
+        Executors::newFixedThreadPool);
   }
 
   @Test
@@ -79,6 +86,18 @@ final class S3StoreTest {
           .hasCauseInstanceOf(RetryableException.class);
       assertThat(file).doesNotExist();
     }
+  }
+
+  @Test
+  void oneFailedHeaderFailsThemAll() throws IOException {
+    AtomicInteger requests = new AtomicInteger();
+    ObjectStore store =
+        storeWith(
+            () -> new ByteArrayInputStream(new byte[requests.incrementAndGet() == 150 ? 1 : 2]));
+    List<BucketUrl> objects = Collections.nCopies(100, OBJECT);
+
+    assertThat(store.heads(objects, 2)).hasSize(100);
+    assertThatThrownBy(() -> store.heads(objects, 2)).hasMessageStartingWith("cannot read");
   }
 
   @Test

@@ -112,17 +112,16 @@ public final class AddressGate {
         CompletableFuture.allOf(
                 openIf(check.isOwnCluster(channel, CHECK_TIMEOUT_NANOS)),
                 openIf(lookup.thenApply(found -> found.contains(remote))))
-            .whenCompleteAsync((none, failure) -> refuseUnlessOpen(remote), loop);
+            .whenComplete((none, failure) -> loop.execute(() -> refuseUnlessOpen(remote)));
   }
 
   private CompletableFuture<Void> openIf(CompletableFuture<Boolean> evidence) {
-    return evidence.thenAcceptAsync(
+    return evidence.thenAccept(
         holds -> {
           if (holds) {
-            decide(Status.OK);
+            loop.execute(() -> decide(Status.OK));
           }
-        },
-        loop);
+        });
   }
 
   private void refuseUnlessOpen(InetAddress remote) {

@@ -88,6 +88,15 @@ public interface ObjectStore {
   /** The first bytes of an object. Empty if it is missing or cold, or reading it is forbidden. */
   byte[] head(BucketUrl object, int length) throws IOException;
 
+  /** The same for each object. A store may have several of these requests in flight. */
+  default List<byte[]> heads(List<BucketUrl> objects, int length) throws IOException {
+    List<byte[]> heads = new ArrayList<>();
+    for (BucketUrl object : objects) {
+      heads.add(head(object, length));
+    }
+    return heads;
+  }
+
   /** Succeeds also if there is no such object. */
   void delete(BucketUrl object) throws IOException;
 

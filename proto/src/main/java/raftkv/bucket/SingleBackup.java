@@ -10,13 +10,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
 import java.util.stream.Stream;
 import raftkv.archive.Base;
 import raftkv.archive.FileName;
@@ -33,14 +30,13 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
   /** The default timeout of a backup. */
   private static final Duration MAX_TRANSFER = Duration.ofHours(1);
 
-  /** Without {@code --keep}, a bucket can have thousands of backups, and each costs a request. */
-  private static final int HEADERS_PER_THREAD = 100;
-
-  private static final int MAX_THREADS = 16;
-
   /** Reads the first {@link Base#HEADER_BYTES} of a backup. */
   public interface Headers {
     byte[] read(String name) throws IOException;
+  }
+
+  private interface AllHeaders {
+    List<byte[]> read(List<String> names) throws IOException;
   }
 
   /**
@@ -51,6 +47,20 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
    */
   public static List<SingleBackup> of(
       List<ObjectStore.Item> items, Headers headers, int maxHeaders, List<SingleBackup> known)
+      throws IOException {
+    AllHeaders oneByOne =
+        names -> {
+          List<byte[]> read = new ArrayList<>();
+          for (String name : names) {
+            read.add(headers.read(name));
+          }
+          return read;
+        };
+    return read(items, oneByOne, maxHeaders, known);
+  }
+
+  private static List<SingleBackup> read(
+      List<ObjectStore.Item> items, AllHeaders headers, int maxHeaders, List<SingleBackup> known)
       throws IOException {
     List<ObjectStore.Item> dated =
         items.stream().filter(item -> FileName.isDatedBackup(item.name())).toList();
@@ -64,7 +74,9 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
             .filter(item -> !item.isCold())
             .map(ObjectStore.Item::name)
             .toList();
-    Map<String, Long> indexes = readIndexes(readable, headers);
+    Map<String, Long> indexes = new HashMap<>();
+    Iterator<byte[]> read = headers.read(readable).iterator();
+    readable.forEach(name -> indexes.put(name, Base.indexIn(read.next())));
     List<SingleBackup> backups = new ArrayList<>();
     long index = 0;
     for (ObjectStore.Item item : stored) {
@@ -114,34 +126,6 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
     return Objects.requireNonNullElse(FileName.timeOfBackup(item.name()), item.stored());
   }
 
-  private static Map<String, Long> readIndexes(List<String> names, Headers headers)
-      throws IOException {
-    Map<String, Long> indexes = new HashMap<>();
-    int threads = Math.min(MAX_THREADS, 1 + (names.size() - 1) / HEADERS_PER_THREAD);
-    if (threads == 1) {
-      for (String name : names) {
-        indexes.put(name, Base.indexIn(headers.read(name)));
-      }
-      return indexes;
-    }
-    ExecutorService pool = Executors.newFixedThreadPool(threads);
-    try {
-      List<Future<byte[]>> reads =
-          names.stream().map(name -> pool.submit(() -> headers.read(name))).toList();
-      for (int i = 0; i < names.size(); i++) {
-        indexes.put(names.get(i), Base.indexIn(reads.get(i).get()));
-      }
-      return indexes;
-    } catch (ExecutionException failed) {
-      throw failed.getCause() instanceof IOException cause ? cause : new IOException(failed);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted while reading the backups' headers", interrupted);
-    } finally {
-      pool.shutdownNow();
-    }
-  }
-
   /** The backups in a local directory. */
   public static List<SingleBackup> in(Path directory) throws IOException {
     List<ObjectStore.Item> items = new ArrayList<>();
@@ -170,8 +154,9 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
       throws IOException {
     List<ObjectStore.Item> items = new ArrayList<>();
     store.list(directory, PREFIX, "", items::add);
-    return of(
-        items, name -> store.head(directory.child(name), Base.HEADER_BYTES), maxHeaders, known);
+    AllHeaders headers =
+        names -> store.heads(names.stream().map(directory::child).toList(), Base.HEADER_BYTES);
+    return read(items, headers, maxHeaders, known);
   }
 
   /** From the oldest data to the newest. */
