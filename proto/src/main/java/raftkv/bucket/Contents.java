@@ -18,7 +18,8 @@ import raftkv.archive.FileName;
 
 /**
  * Decides what a cluster's directory in a bucket can restore. The restore, the drill, the off-site
- * lag and {@code --keep} all use this listing, so they cannot disagree (ADR 123).
+ * lag and {@code --keep} all use this listing (ADR 123). The archiver reads fewer headers, so it
+ * can miss a reason to refuse.
  *
  * <p>A restore takes the archive if there is a base, and otherwise the single backup with the
  * highest index. The last step is {@link #newer}: the restore refuses if anything that was listed

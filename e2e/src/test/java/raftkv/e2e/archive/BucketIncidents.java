@@ -115,9 +115,7 @@ final class BucketIncidents {
     requireNewestOrChoice(copy, newest);
   }
 
-  /**
-   * Of 300 nightly backups, each is uploaded again at some time. Only the last has the newest data.
-   */
+  /** Gives 300 nightly backups random upload times. Only the last night has the newest data. */
   private void shuffleUploadTimes(byte[] early) {
     BucketUrl cluster = site.bucket.url.child(site.cluster.id());
     Random times = new Random(site.now);
