@@ -45,7 +45,8 @@ public final class Relay {
 
   /**
    * A loop that is short of CPU needs seconds for that, and this queue neither sheds nor is fair.
-   * So once a batch has waited this long, its thread may have only about 20 calls pending.
+   * So once a batch has waited this long, its thread stops at the end of a quantum, unless fewer
+   * than about 20 calls are pending.
    */
   private static final long LATE_NANOS = 20_000_000;
 
@@ -141,6 +142,7 @@ public final class Relay {
       Runnable all =
           () -> {
             runAll(tasks);
+            lane.countBatch();
             pendingSince.remove();
             if (pendingBytes.getAndAdd(-bytes) > MAX_LATE_BYTES) {
               resume.run();

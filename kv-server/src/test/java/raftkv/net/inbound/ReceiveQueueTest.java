@@ -215,10 +215,22 @@ class ReceiveQueueTest {
     }
   }
 
-  /** As under a CPU quota, each millisecond of work is followed by a pause. */
   @ParameterizedTest
   @CsvSource({"0, 2", "30, 30", "50, 50", "500, 50"})
   void aSliceGetsTheCpuTimeThatTheNodeHasTaken(int nodeMillis, int sliceMillis) {
+    assertThat(servedBeforeTurns(lane.tasks, 1, nodeMillis))
+        .startsWith(2, 2 + sliceMillis, 2 + 2 * sliceMillis);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 5", "5, 2", "20, 2", "50, 1"})
+  void aLongTurnEarnsOnlyTwoBatchesOrTenMilliseconds(int batchMillis, int batches) {
+    assertThat(servedBeforeTurns(lane.busy, batchMillis, 50))
+        .startsWith(1, 1 + batches, 1 + 2 * batches);
+  }
+
+  /** As under a CPU quota, each piece of work is followed by a pause. */
+  private List<Integer> servedBeforeTurns(ClientLane.Share share, int workMillis, int nodeMillis) {
     AtomicInteger served = new AtomicInteger();
     List<Integer> servedBeforeTurns = new ArrayList<>();
     AtomicBoolean isTurnDue = new AtomicBoolean();
@@ -229,9 +241,9 @@ class ReceiveQueueTest {
           clock.advance(nodeMillis, MILLISECONDS);
         };
     for (int i = 0; i < 200; i++) {
-      lane.execute(
+      share.add(
           () -> {
-            clock.advance(5, MILLISECONDS);
+            clock.advance(workMillis + 4, MILLISECONDS);
             pausedNanos += MILLISECONDS.toNanos(4);
             served.incrementAndGet();
             if (!isTurnDue.getAndSet(true)) {
@@ -241,8 +253,7 @@ class ReceiveQueueTest {
     }
 
     runUntil(() -> served.get() == 200);
-
-    assertThat(servedBeforeTurns).startsWith(2, 2 + sliceMillis, 2 + 2 * sliceMillis);
+    return servedBeforeTurns;
   }
 
   @Test
