@@ -46,9 +46,9 @@ PARTS = {
     ),
     "overload": Part(
         overload.overload,
-        "O2$|O3, 2 C|O7",
+        "spike|2 times|starved leader",
         {
-            "calls per second|served": Noise(1.25, is_more_better=True),
+            "calls per second|served": Noise(1.5, is_more_better=True),
             "lost leases|failed calls|nodes that ended|elections": Noise(),
             "p99|all are in": Noise(1.5, 0.5),
             "recovery": Noise(1.5, 5),

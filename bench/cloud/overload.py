@@ -128,7 +128,7 @@ def freeze(nodes: Iterable[Node], seconds: float) -> None:
 
 def leader_stalls(trial: Trial, holders: int = MANY_HOLDERS) -> bool:
     """Returns whether the cluster has kept all leases, and recovered within 5 s."""
-    row = f"O1, {holders:,} holders"
+    row = f"frozen leader, {holders:,} holders"
     crowd = trial.begin(holders, deadline=1)
     crowd.offer(trial.capacity / 10)
     crowd.wait_until(4)
@@ -140,7 +140,7 @@ def leader_stalls(trial: Trial, holders: int = MANY_HOLDERS) -> bool:
     return not outcome.lost_leases and seconds_to_recover(outcome, 8) <= 5
 
 
-def spike(trial: Trial, row: str = "O2") -> Outcome:
+def spike(trial: Trial, row: str = "spike") -> Outcome:
     crowd = trial.begin(HOLDERS, deadline=1)
     for second, factor in (0, 0.5), (SPIKE_BEGIN, 2), (SPIKE_END, 0.5):
         crowd.wait_until(second)
@@ -152,7 +152,7 @@ def spike(trial: Trial, row: str = "O2") -> Outcome:
 
 def steady(trial: Trial, factor: int) -> None:
     """Counts only calls that meet a full queue, and that end while the load goes on."""
-    row = f"O3, {factor} C"
+    row = f"{factor} times capacity"
     trial.begin(HOLDERS, deadline=5).offer(trial.capacity * factor)
     outcome = trial.end(row, 24, strict=factor == 2)
     trial.record(f"{row}: served, as a share of C", statistics.mean(outcome.served[9:19]) / trial.capacity)
@@ -167,7 +167,8 @@ def all_pause(trial: Trial) -> None:
     crowd.offer(trial.capacity / 2, attempts=3)
     crowd.wait_until(3)
     freeze(trial.cluster.founders, 5)
-    trial.record("O4: recovery, s", seconds_to_recover(trial.end("O4", 30, (3, 8), may_expire=True), 8))
+    outcome = trial.end("all frozen", 30, (3, 8), may_expire=True)
+    trial.record("all frozen: recovery, s", seconds_to_recover(outcome, 8))
 
 
 def herd(trial: Trial, row: str, count: int, arrive: Callable[[], None]) -> None:
@@ -186,7 +187,8 @@ def http_herd(trial: Trial) -> None:
     leader = trial.cluster.leader()
     crowd = trial.begin(HOLDERS, deadline=5)
     leader.host.limit_cpu(QUOTA / 2)
-    herd(trial, "O5", 200, partial(crowd.go.ask, "arrive-by-http", f"http://{leader.host.address}:{PORT}", 200))
+    url = f"http://{leader.host.address}:{PORT}"
+    herd(trial, "HTTP herd", 200, partial(crowd.go.ask, "arrive-by-http", url, 200))
 
 
 def starved_leader(trial: Trial) -> None:
@@ -200,16 +202,16 @@ def starved_leader(trial: Trial) -> None:
         trial.crowd.go.ask("arrive-by-http", f"http://{leader.host.address}:{PORT}", 200)
         took = seconds_until(lambda: trial.crowd.newcomers() == 200, HERD_SECONDS)
         waits = [load.result().p99_ms / 1000 for load in loads]
-    trial.record("O7: until all are in, s", took, HERD_SECONDS)
-    trial.record("O7: p99 on the leader, s", max(waits[::2]), 8)
-    trial.record("O7: p99 on a follower, s", max(waits[1::2]))
-    trial.record("O7: elections", cluster.term() - term, 0)
+    trial.record("starved leader: until all are in, s", took, HERD_SECONDS)
+    trial.record("starved leader: p99 on the leader, s", max(waits[::2]), 8)
+    trial.record("starved leader: p99 on a follower, s", max(waits[1::2]))
+    trial.record("starved leader: elections", cluster.term() - term, 0)
 
 
 def tls_herd(trial: Trial) -> None:
     trial.saturate(4, 0)
     crowd = trial.begin(HOLDERS, deadline=5)
-    herd(trial, "O6", 1000, partial(crowd.go.ask, "arrive", crowd.endpoints, 1000))
+    herd(trial, "TLS herd", 1000, partial(crowd.go.ask, "arrive", crowd.endpoints, 1000))
 
 
 def panel(title: str, capacity: float, outcome: Outcome) -> list[str]:
@@ -239,11 +241,11 @@ def new_trial(session: Session, system: System, quota: float = QUOTA, *, tls: bo
 
 def on_warm_clusters(session: Session) -> None:
     rows: dict[str, Callable[[Trial], object]] = {
-        "O1": leader_stalls,
-        "O2": spike,
-        "O3, 2 C": partial(steady, factor=2),
-        "O3, 5 C": partial(steady, factor=5),
-        "O4": all_pause,
+        "frozen leader": leader_stalls,
+        "spike": spike,
+        "2 times capacity": partial(steady, factor=2),
+        "5 times capacity": partial(steady, factor=5),
+        "all frozen": all_pause,
     }
     charts: dict[str, list[str]] = {}
     with contextlib.ExitStack() as undo:
@@ -264,15 +266,15 @@ def on_warm_clusters(session: Session) -> None:
 
 def overload(session: Session) -> None:
     """Stalls, spikes and herds of clients, on nodes with 0.2 core. Draws overload.svg, of the first round."""
-    if session.chosen(["O1", "O2", "O3, 2 C", "O3, 5 C", "O4", "holders"]):
+    if session.chosen(["frozen leader", "spike", "2 times capacity", "5 times capacity", "all frozen", "holders"]):
         on_warm_clusters(session)
-    herds = {"O5": http_herd, "O6": tls_herd, "O7": starved_leader}
+    herds = {"HTTP herd": http_herd, "TLS herd": tls_herd, "starved leader": starved_leader}
     for row in session.chosen(herds):
         for system in session.in_turns(session.systems):
-            with new_trial(session, system, tls=row == "O6") as trial:
+            with new_trial(session, system, tls=row == "TLS herd") as trial:
                 herds[row](trial)
     for system in session.systems if session.chosen(["no quota"]) else ():
         with new_trial(session, system, os.cpu_count() or 1) as trial:
             trial.warm_up(25)
-            trial.record("O2, no quota: C, calls per second", trial.measure_capacity())
-            spike(trial, "O2, no quota")
+            trial.record("spike, no quota: C, calls per second", trial.measure_capacity())
+            spike(trial, "spike, no quota")
