@@ -231,6 +231,7 @@ class ReceiveQueueTest {
 
   /** As under a CPU quota, each piece of work is followed by a pause. */
   private List<Integer> servedBeforeTurns(ClientLane.Share share, int workMillis, int nodeMillis) {
+    isHeld = false;
     AtomicInteger served = new AtomicInteger();
     List<Integer> servedBeforeTurns = new ArrayList<>();
     AtomicBoolean isTurnDue = new AtomicBoolean();
