@@ -61,10 +61,13 @@ process-tests: $(built)
 
 # --- The stages of a release. `.ci/release --help` prints the lines with two hashes.
 
-## bugs        the simulator finds every planted bug that is not marked open
+## bugs        the simulator or a named test catches every planted bug
 ## seeds       500 seeds of the simulator
-bugs seeds: private kind = spare
-bugs: build; simulation/plant --jobs "$$(nproc)"
+bugs: common-bugs rare-bugs
+common-bugs seeds: private kind = spare
+common-bugs: build; simulation/plant --jobs "$$(nproc)"
+rare-bugs: build
+	without_skips without_rebuild mvn -B -pl simulation -am test -Dtest=RareBugsRun -Dsurefire.failIfNoSpecifiedTests=false
 seeds: build; .ci/seeds --release
 
 ## tests       the tests with the tag `release`

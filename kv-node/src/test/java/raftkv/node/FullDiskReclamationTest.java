@@ -58,6 +58,16 @@ final class FullDiskReclamationTest extends ValueCluster {
   }
 
   @Test
+  void aFullNodeIsReadyOnlyWhileItsReadsComplete() {
+    assertThat(third.status().isReady()).isTrue();
+
+    network.loses = (from, message) -> from.equals(third.id);
+    pass(4_000);
+
+    assertThat(third.status().isReady()).isFalse();
+  }
+
+  @Test
   void aFewDeadFilesAreDeleted() {
     delete(i -> i < 18);
     assertFrees(5);

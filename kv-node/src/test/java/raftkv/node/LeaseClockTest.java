@@ -212,6 +212,23 @@ class LeaseClockTest {
     assertThat(cluster.leaderNow().machine.leases().get(8)).isNotNull();
   }
 
+  @Test
+  void aKeepAliveReplacesTheTimeThatAnEarlierLeaderHasStored() {
+    apply(new GrantLease(null, 8, 20_000));
+    cluster.pass(15_000);
+    KvNode old = cluster.leaderNow();
+    cluster.await(old.transfer(null));
+    KvNode leader = cluster.awaitLeaderOtherThan(old);
+    assertThat(leader.machine.leaseBook().find(8).leftMillis()).isLessThan(20_000);
+
+    Answer<Outcome<LeaseTime>> answer = new Answer<>();
+    long deadline = cluster.time.nowNanos() + 4_000 * VirtualTime.MILLI;
+    leader.requests().lease(new LeaseRequest(8, true, deadline), answer);
+
+    assertThat(cluster.await(answer)).matches(Outcome::isDone);
+    assertThat(leader.machine.leaseBook().find(8).leftMillis()).isEqualTo(20_000);
+  }
+
   /**
    * The time that a silent lease has left is on its way through the log when its holder comes back.
    * The next leader would count from that, so the keep-alive has to wait and store its full time.

@@ -92,6 +92,20 @@ final class TxnTest {
   }
 
   @Test
+  void keysThatAFilterRejectsDoNotCountTowardTheLimit() {
+    log.put("k1", "old");
+    log.put("k2", "new");
+    RangeQuery.Filter newest = new RangeQuery.Filter(log.machine.appliedIndex(), 0, 0, 0);
+    RangeQuery first =
+        new RangeQuery(prefix("k"), 1, RangeQuery.Order.BY_KEY, newest, RangeQuery.Content.ENTRIES);
+
+    TxnResult.Branch result =
+        txn(new TxnBranches(List.of(), List.of(new TxnStep.Read(first, 0)), List.of()));
+
+    assertThat(found(result, 0)).containsExactly("k2=new");
+  }
+
+  @Test
   void aMissingKeyHasZerosAndNoValue() {
     assertThat(holds(Compare.number(only("a"), Property.MOD_INDEX, Relation.EQUAL, 0))).isTrue();
     assertThat(holds(Compare.number(only("a"), Property.LEASE, Relation.LESS, 1))).isTrue();

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -308,6 +309,20 @@ final class ValueStorageTest {
     node.install(leader.node.snapshots.newest(), leader.stream());
     assertThat(new ValueNode(disk.crash(PowerCutOutcome.none())).readAll())
         .isEqualTo(leader.machine.hash());
+  }
+
+  @Test
+  void aFailedFsyncOfAValueFileIsNotRetried() {
+    fragment();
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    disk.guard(
+        call -> {
+          if (call.startsWith("force values-") && !hasFailed.getAndSet(true)) {
+            throw new IOException("No space left on device");
+          }
+        });
+
+    assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.RanOut.class);
   }
 
   @Test

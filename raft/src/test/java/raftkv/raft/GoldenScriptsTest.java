@@ -17,7 +17,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * -Dscript=NAME} runs the scripts whose names begin with NAME.
  */
 class GoldenScriptsTest {
-  private static final Path SCRIPTS = Path.of("src/test/resources/scripts");
+  /** The planted bugs run this test from another module. */
+  private static final Path SCRIPTS = Path.of("../raft/src/test/resources/scripts");
+
   private static final String ONLY = System.getProperty("script", "");
 
   static List<Path> scripts() throws IOException {

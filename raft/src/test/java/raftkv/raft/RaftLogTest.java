@@ -174,6 +174,20 @@ class RaftLogTest {
   }
 
   @Test
+  void applyIgnoresALoadForAnotherReader() {
+    RaftLog log = logOf(1, 1, 2, 2);
+    List<LogEntry> stored = log.cached(1, 4, 100);
+    log.commitTo(4);
+    log.evict(4);
+    assertThat(log.takeCommitted(9, 100)).isEmpty();
+
+    log.onLoaded(new LogSpan(2, 3, 4), stored.subList(2, 4));
+    log.onLoaded(new LogSpan(1, 1, 2), stored.subList(0, 2));
+
+    assertThat(indexes(log.takeCommitted(9, 100))).containsExactly(1L, 2L);
+  }
+
+  @Test
   void countsUncommittedBytes() {
     RaftLog log = logOf(1);
     log.append(TestFormat.command(2, 1, "12345"));

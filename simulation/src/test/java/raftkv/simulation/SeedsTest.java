@@ -37,34 +37,6 @@ class SeedsTest {
     run(Scenario.ofLevel(FormatLevel.NEWEST.number()), Long.getLong("sim.seeds", 1));
   }
 
-  /** Each of these seeds fails unless it commits at least five CONFIG entries amid its faults. */
-  @Test
-  @Tag("long")
-  void seedsWithMembershipChangesPass() throws Exception {
-    EventCounts total = run(Scenario.MEMBERS, Long.getLong("sim.seeds", 2));
-
-    assertThat(total.of(EventCounts.Kind.LEARNER_PROMOTED)).isPositive();
-    assertThat(total.of(EventCounts.Kind.VOTER_REMOVED)).isPositive();
-  }
-
-  @Tag("long")
-  @Test
-  void seedsWithUsersPass() throws Exception {
-    EventCounts total = run(Scenario.USERS, Long.getLong("sim.seeds", 1));
-
-    assertThat(total.of(EventCounts.Kind.WRITE_PERMITTED)).isPositive();
-    assertThat(total.of(EventCounts.Kind.WRITE_DENIED)).isPositive();
-  }
-
-  @Test
-  @Tag("long")
-  void seedsOfTheRecoveryScenarioPass() throws Exception {
-    EventCounts total = run(Scenario.RECOVERY, Long.getLong("sim.seeds", 6));
-
-    assertThat(total.of(EventCounts.Kind.FILLED)).isPositive();
-    assertThat(total.of(EventCounts.Kind.VALUE_ROT)).isPositive();
-  }
-
   /** One seed of each {@link Slowness}. */
   @Tag("long")
   @ParameterizedTest

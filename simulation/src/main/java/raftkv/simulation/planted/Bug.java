@@ -32,7 +32,8 @@ import raftkv.simulation.Scenario;
  *     older one, and must give the reason. {@code members: true} adds membership changes, {@code
  *     users: true} adds users, and {@code recovery: true} plays recovery episodes
  * @param words describes the mistake
- * @param open why the simulator does not detect the bug yet, or empty if it must
+ * @param test {@code Class#method} of the test that catches a bug which is too rare for the
+ *     simulator, or empty
  */
 record Bug(
     String name,
@@ -41,7 +42,7 @@ record Bug(
     List<String> checkers,
     Scenario scenario,
     String words,
-    String open,
+    String test,
     List<Change> changes) {
   private static final String ENDING = ".bug";
 
@@ -61,6 +62,10 @@ record Bug(
       }
       return source.substring(0, at) + after + source.substring(at + before.length());
     }
+  }
+
+  boolean isRare() {
+    return !test.isEmpty();
   }
 
   /** Reads all bugs in a directory, sorted by name. */

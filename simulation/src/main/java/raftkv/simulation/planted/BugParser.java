@@ -20,7 +20,7 @@ final class BugParser {
 
   private Bug.Breaks breaks = Bug.Breaks.SAFETY;
   private String rule = "";
-  private String open = "";
+  private String test = "";
   private List<String> checkers = List.of();
   private int level = FormatLevel.NEWEST.number();
   private boolean members;
@@ -49,7 +49,7 @@ final class BugParser {
         checkers,
         new Scenario(level, members, users, recovery),
         words.toString(),
-        open,
+        test,
         List.copyOf(changes));
   }
 
@@ -64,7 +64,7 @@ final class BugParser {
     switch (colon < 0 ? "" : line.substring(0, colon)) {
       case "breaks" -> breaks = Bug.Breaks.valueOf(value.toUpperCase(Locale.ROOT));
       case "rule" -> rule = value;
-      case "open" -> open = value;
+      case "test" -> test = value;
       case "checker" -> checkers = List.of(value.split(", ", -1));
       case "level" -> level = olderLevel(value);
       case "members" -> members = Boolean.parseBoolean(value);

@@ -56,17 +56,12 @@ record BugResult(Bug bug, long firstSeed, long lastSeed, @Nullable String failur
     return isCaught() && (bug.checkers().isEmpty() || bug.checkers().contains(checker()));
   }
 
-  /** Whether the simulator should have detected the bug but did not. */
-  boolean isMissed() {
-    return !isCaught() && bug.open().isEmpty();
-  }
-
   /** One line of progress output. */
   String line(double seconds) {
     return String.format(
         Locale.ROOT,
         "%-8s %-40s %-18s %5.1f s  %s",
-        isCaught() ? "caught" : isMissed() ? "SURVIVED" : "open",
+        isCaught() ? "caught" : "SURVIVED",
         bug.name(),
         "seeds " + firstSeed + ".." + lastSeed,
         seconds,
@@ -74,8 +69,7 @@ record BugResult(Bug bug, long firstSeed, long lastSeed, @Nullable String failur
   }
 
   private String whyUndetected() {
-    String property = bug.breaks().name().toLowerCase(Locale.ROOT);
-    return isMissed() ? "no checker noticed that it breaks " + property : bug.open();
+    return "no checker noticed that it breaks " + bug.breaks().name().toLowerCase(Locale.ROOT);
   }
 
   private static String firstLine(String text) {

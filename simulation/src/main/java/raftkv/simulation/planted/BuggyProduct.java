@@ -33,11 +33,16 @@ final class BuggyProduct implements AutoCloseable {
     this.trial = trial;
   }
 
+  /** Compiles the bug, and loads the product with it. */
+  static BuggyProduct of(Bug bug, Path root, Path target) throws IOException {
+    return load(compile(bug, root, target));
+  }
+
   /**
    * Applies the bug to the sources below {@code root}, and compiles the changed files in the empty
-   * directory {@code target}.
+   * directory {@code target}. Returns the directory of their classes.
    */
-  static BuggyProduct of(Bug bug, Path root, Path target) throws IOException {
+  static Path compile(Bug bug, Path root, Path target) throws IOException {
     List<File> changed = new ArrayList<>();
     for (Map.Entry<Path, String> source : sources(bug, root).entrySet()) {
       Path file = target.resolve("src").resolve(source.getKey());
@@ -46,8 +51,8 @@ final class BuggyProduct implements AutoCloseable {
       changed.add(file.toFile());
     }
     Path classes = Files.createDirectories(target.resolve("classes"));
-    compile(bug, changed, classes);
-    return load(classes);
+    runCompiler(bug, changed, classes);
+    return classes;
   }
 
   /** The changed sources, by their path below the root. */
@@ -63,7 +68,7 @@ final class BuggyProduct implements AutoCloseable {
     return sources;
   }
 
-  private static void compile(Bug bug, List<File> sources, Path classes) throws IOException {
+  private static void runCompiler(Bug bug, List<File> sources, Path classes) throws IOException {
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
     StringWriter output = new StringWriter();
     try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
@@ -88,12 +93,20 @@ final class BuggyProduct implements AutoCloseable {
     }
   }
 
-  private static BuggyProduct load(Path classes) throws IOException {
-    List<URL> places = new ArrayList<>(List.of(classes.toUri().toURL()));
+  /** Returns a loader of the product that prefers the classes in these directories. */
+  static URLClassLoader loaderOf(List<Path> directories) throws IOException {
+    List<URL> places = new ArrayList<>();
+    for (Path directory : directories) {
+      places.add(directory.toUri().toURL());
+    }
     for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
       places.add(new File(entry).toURI().toURL());
     }
-    ProductLoader loader = new ProductLoader(places.toArray(new URL[0]));
+    return new ProductLoader(places.toArray(new URL[0]));
+  }
+
+  private static BuggyProduct load(Path classes) throws IOException {
+    URLClassLoader loader = loaderOf(List.of(classes));
     try {
       return new BuggyProduct(
           loader,
@@ -139,14 +152,18 @@ final class BuggyProduct implements AutoCloseable {
               seed);
     } catch (InvocationTargetException e) {
       Throwable cause = e.getCause();
-      if (cause instanceof VirtualMachineError || cause instanceof LinkageError) {
-        // No checker has seen the bug.
+      if (isFaultOfTheRun(cause)) {
         throw new IllegalStateException("cannot run seed " + seed + ": " + cause, e);
       }
       return "exception: " + cause;
     } catch (IllegalAccessException e) {
       throw new IllegalStateException(e);
     }
+  }
+
+  /** Whether the failure shows nothing about the bug. */
+  static boolean isFaultOfTheRun(@Nullable Throwable failure) {
+    return failure instanceof VirtualMachineError || failure instanceof LinkageError;
   }
 
   @Override

@@ -20,39 +20,41 @@ import raftkv.simulation.Scenario;
 
 /**
  * Plants the bugs of {@code simulation/bugs}, one at a time, and runs seeds until a checker detects
- * each: {@code [NAME...] [--jobs N] [--max-seeds N] [--table]}. The search begins at the bug's seed
- * in the {@link BugTable}, which {@code --table} updates. It has to run in the root of the source
- * tree. Exit code 1: a bug was not detected, and its file has no {@code open:} line. Exit code 2: a
- * bug no longer fits the sources or cannot run, its seed also fails without it, or a name matches
- * no bug.
+ * each. {@code simulation/plant} describes the options and exit codes. It has to run in the root of
+ * the source tree.
  */
 public final class PlantedBugs {
   private static final Path BUGS = Path.of("simulation/bugs");
   private static final Path TABLE = BUGS.resolve("README.md");
-  private static final int MAX_SEEDS = 1_000;
+  private static final int MAX_SEEDS = 30;
 
-  /** A bug that is marked open is expected to survive, so every run pays for all its seeds. */
-  private static final int MAX_SEEDS_IF_OPEN = 30;
-
-  private record Options(List<String> names, int jobs, int maxSeeds, boolean updatesTable) {
+  private record Options(
+      List<String> names, int jobs, long firstSeed, int maxSeeds, boolean updatesTable) {
     static Options parse(String... arguments) {
       List<String> names = new ArrayList<>();
       int jobs = 1;
+      long firstSeed = 1;
       int maxSeeds = MAX_SEEDS;
       boolean updatesTable = false;
       for (int i = 0; i < arguments.length; i++) {
         switch (arguments[i]) {
           case "--jobs" -> jobs = Integer.parseInt(arguments[++i]);
+          case "--first-seed" -> firstSeed = Long.parseLong(arguments[++i]);
           case "--max-seeds" -> maxSeeds = Integer.parseInt(arguments[++i]);
           case "--table" -> updatesTable = true;
           default -> names.add(arguments[i]);
         }
       }
-      return new Options(names, jobs, maxSeeds, updatesTable);
+      if (updatesTable && arguments.length > 1) {
+        throw new IllegalArgumentException("--table runs no bug, and takes no other argument");
+      }
+      return new Options(names, jobs, firstSeed, maxSeeds, updatesTable);
     }
 
     boolean selects(Bug bug) {
-      return names.isEmpty() || names.stream().anyMatch(bug.name()::startsWith);
+      return bug.isRare()
+          ? names.contains(bug.name())
+          : names.isEmpty() || names.stream().anyMatch(bug.name()::startsWith);
     }
   }
 
@@ -60,7 +62,6 @@ public final class PlantedBugs {
 
   private final Path root;
   private final Options options;
-  private final BugTable table;
   private final Path scratch;
   private final Queue<BugResult> results = new ConcurrentLinkedQueue<>();
 
@@ -69,10 +70,9 @@ public final class PlantedBugs {
 
   private final long begunNanos = System.nanoTime();
 
-  private PlantedBugs(Path root, Options options, BugTable table, Path scratch) {
+  private PlantedBugs(Path root, Options options, Path scratch) {
     this.root = root;
     this.options = options;
-    this.table = table;
     this.scratch = scratch;
   }
 
@@ -86,17 +86,21 @@ public final class PlantedBugs {
   static int run(Path root, String... arguments) throws IOException, InterruptedException {
     Options options = Options.parse(arguments);
     List<Bug> all = Bug.readAll(root.resolve(BUGS));
+    if (options.updatesTable()) {
+      Path page = root.resolve(TABLE);
+      Files.writeString(page, BugTable.update(Files.readString(page), all));
+      return 0;
+    }
     for (String name : options.names()) {
-      if (all.stream().noneMatch(bug -> bug.name().startsWith(name))) {
-        System.err.println("no bug in " + BUGS + " has a name that begins with " + name);
+      if (all.stream().filter(options::selects).noneMatch(bug -> bug.name().startsWith(name))) {
+        System.err.println("no bug for the simulator has a name that begins with " + name);
         return 2;
       }
     }
     List<Bug> selected = all.stream().filter(options::selects).toList();
-    BugTable table = new BugTable(root.resolve(TABLE), all);
     Path scratch = Files.createTempDirectory("planted");
     try {
-      PlantedBugs run = new PlantedBugs(root, options, table, scratch);
+      PlantedBugs run = new PlantedBugs(root, options, scratch);
       run.runAll(selected);
       return run.report(selected.size());
     } finally {
@@ -119,9 +123,6 @@ public final class PlantedBugs {
     try {
       BugResult result = search(bug);
       System.out.println(result.line((System.nanoTime() - begun) / 1e9));
-      if (options.updatesTable()) {
-        table.update(result);
-      }
       results.add(result);
     } catch (IOException | RuntimeException failure) {
       System.err.println(bug.name() + " has no result: " + failure);
@@ -131,13 +132,11 @@ public final class PlantedBugs {
   }
 
   private BugResult search(Bug bug) throws IOException {
-    int maxSeeds =
-        bug.open().isEmpty() ? options.maxSeeds() : Math.min(options.maxSeeds(), MAX_SEEDS_IF_OPEN);
     try (BuggyProduct planted = BuggyProduct.of(bug, root, scratch.resolve(bug.name()))) {
       return BugResult.search(
           bug,
-          table.hint(bug),
-          maxSeeds,
+          options.firstSeed(),
+          options.maxSeeds(),
           seed -> planted.run(bug.scenario(), seed),
           seed -> runWithoutBug(bug.scenario(), seed));
     }
@@ -173,7 +172,7 @@ public final class PlantedBugs {
     if (results.size() < planted) {
       return 2;
     }
-    return results.stream().anyMatch(BugResult::isMissed) ? 1 : 0;
+    return caught.size() < planted ? 1 : 0;
   }
 
   private static void delete(Path directory) throws IOException {

@@ -50,8 +50,21 @@ class PlantedBugsTest {
   void theListMatchesTheBugFiles() throws IOException {
     String table = Files.readString(ROOT.resolve("simulation/bugs/README.md"));
 
-    for (Bug bug : Bug.readAll(BUGS)) {
-      assertThat(table).contains("| %s | %s | %s |".formatted(bug.name(), bug.words(), bug.rule()));
+    assertThat(table)
+        .as("run simulation/plant --table")
+        .isEqualToNormalizingNewlines(BugTable.update(table, Bug.readAll(BUGS)));
+  }
+
+  @Tag("long")
+  @Test
+  void everyBugCompilesAndNamesWhatCatchesIt(@TempDir Path scratch) throws Exception {
+    try (NamedTestRunner tests = new NamedTestRunner()) {
+      for (Bug bug : Bug.readAll(BUGS)) {
+        assertThat(BuggyProduct.compile(bug, ROOT, scratch.resolve(bug.name())))
+            .isNotEmptyDirectory();
+        List<?> catchers = bug.isRare() ? tests.find(bug.test()) : bug.checkers();
+        assertThat(catchers).as(bug.name()).isNotEmpty();
+      }
     }
   }
 
@@ -63,8 +76,8 @@ class PlantedBugsTest {
 
   @Tag("long")
   @ParameterizedTest
-  @CsvSource({"breaks: safety, 1", "breaks: liveness, 1", "open: no checker reads names, 0"})
-  void undetectedBugFailsTheRunUnlessItIsOpen(String line, int exitCode, @TempDir Path root)
+  @CsvSource({"breaks: safety, 1", "breaks: liveness, 1", "test: NamesTest#checks, 0"})
+  void undetectedBugFailsTheRunUnlessItNamesATest(String line, int exitCode, @TempDir Path root)
       throws Exception {
     plantHarmlessBug(root, line);
 
@@ -122,7 +135,6 @@ class PlantedBugsTest {
         >>>>
         """
             .formatted(line));
-    Files.copy(BUGS.resolve("README.md"), root.resolve("simulation/bugs/README.md"));
   }
 
   @Test
@@ -152,14 +164,14 @@ class PlantedBugsTest {
   }
 
   @Test
-  void searchGoesOnFromTheHintUpToItsLimit() {
+  void searchEndsAtItsLimit() {
     LongFunction<@Nullable String> withBug = seed -> seed % 10 == 0 ? "elections: two" : null;
 
     BugResult caught = BugResult.search(bug("a"), 11, 10, withBug, seed -> null);
 
     assertThat(caught.lastSeed()).isEqualTo(20);
     assertThat(caught.checker()).isEqualTo("elections");
-    assertThat(BugResult.search(bug("a"), 11, 9, withBug, seed -> null).isMissed()).isTrue();
+    assertThat(BugResult.search(bug("a"), 11, 9, withBug, seed -> null).isCaught()).isFalse();
   }
 
   @Test
@@ -167,26 +179,6 @@ class PlantedBugsTest {
     assertThatThrownBy(() -> BugResult.search(bug("a"), 3, 1, seed -> "with", seed -> "without"))
         .hasMessageContaining("seed 3")
         .hasMessageEndingWith("fails without a: without");
-  }
-
-  @Test
-  void tableKeepsTheLastCatchingSeedOfEachBug(@TempDir Path scratch) throws IOException {
-    Path file = Files.copy(BUGS.resolve("README.md"), scratch.resolve("README.md"));
-    Bug first = bug("first");
-    Bug second = bug("second");
-    List<Bug> bugs = List.of(first, second);
-    assertThat(new BugTable(file, bugs).hint(first)).isEqualTo(1);
-
-    new BugTable(file, bugs).update(new BugResult(first, 1, 7, "elections: two"));
-    new BugTable(file, bugs).update(new BugResult(second, 1, 9, "leases: none"));
-    new BugTable(file, bugs).update(new BugResult(second, 9, 99, null));
-
-    assertThat(new BugTable(file, bugs).hint(first)).isEqualTo(7);
-    assertThat(Files.readString(file))
-        .startsWith("# Planted bugs")
-        .contains("2 bugs planted, 1 caught.")
-        .contains("| first | A mistake. | none | elections | 7 |")
-        .contains("| second | A mistake. | none | survived | 9 |");
   }
 
   private static Bug bug(String name, String... fields) {
