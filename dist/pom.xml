@@ -15,6 +15,8 @@
   <properties>
     <!-- The container image has no manual and no man pages. The Debian package needs them: set jdeb.skip too. -->
     <manual.skip>false</manual.skip>
+    <!-- The container image takes "dir". -->
+    <archive.format>tar.gz</archive.format>
     <!-- Java's own tools, too, for somebody who has to look into a running node. -->
     <runtime.modules>java.base,java.desktop,java.instrument,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</runtime.modules>
   </properties>
@@ -96,6 +98,23 @@
                 <argument>${java.home}</argument>
                 <argument>${runtime.modules}</argument>
                 <argument>${project.build.directory}/runtime</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <execution>
+            <id>class-lists</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>sh</executable>
+              <environmentVariables>
+                <JAVA_HOME>${java.home}</JAVA_HOME>
+              </environmentVariables>
+              <arguments>
+                <argument>${project.basedir}/../bin/make-archives</argument>
+                <argument>--class-lists</argument>
               </arguments>
             </configuration>
           </execution>
