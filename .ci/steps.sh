@@ -156,7 +156,7 @@ exhaustive_tests() {
 
 process_test() { without_skips without_rebuild e2e/run "$@"; }
 
-upgrade() { without_rebuild with_short_lived_nodes e2e/upgrade "$@"; }
+upgrade() { without_rebuild e2e/upgrade "$@"; }
 
 build_packages() {
   from_debian groff=groff-base

@@ -42,6 +42,11 @@
       <artifactId>kv-cli</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>raftkv</groupId>
+      <artifactId>kv-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- For the layer rules. Only processes load the SDK. -->
     <dependency>
       <groupId>raftkv</groupId>
@@ -129,11 +134,59 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- With -Dmaven.test.skip there are no such jars. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>raftkv</groupId>
+          <artifactId>kv-client</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>raftkv</groupId>
+          <artifactId>kv-cli</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <!-- The limits suite asserts that no election happens, so no other test may run beside it. -->
     <profile>
       <id>long</id>
       <build>
         <plugins>
+          <!-- Class archives take longer to make than they would save the default tests. -->
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>class-archives</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>sh</executable>
+                  <environmentVariables>
+                    <JAVA_HOME>${java.home}</JAVA_HOME>
+                  </environmentVariables>
+                  <arguments>
+                    <argument>${project.basedir}/../bin/make-archives</argument>
+                  </arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <!-- Failsafe adds to the summary of its second execution, which would keep the failures of earlier runs. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>

@@ -12,10 +12,7 @@
   <properties>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
-    <test.forks.default>2</test.forks.default>
     <test.forks.long>3</test.forks.long>
-    <!-- Class archives take longer to make than they save the default tests. Two profiles need them. -->
-    <exec.skip>true</exec.skip>
   </properties>
 
   <dependencies>
@@ -69,27 +66,16 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
       </plugin>
-      <!-- After the shading, in the order of this file. -->
+      <!-- The tests of commands on real nodes are in e2e, so that this module need not wait for the server. -->
       <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Prepares the classes of kv-server, too, which is built before this module. -->
-            <id>class-archives</id>
-            <phase>package</phase>
+            <id>call-fixture</id>
             <goals>
-              <goal>exec</goal>
+              <goal>test-jar</goal>
             </goals>
-            <configuration>
-              <executable>sh</executable>
-              <environmentVariables>
-                <JAVA_HOME>${java.home}</JAVA_HOME>
-              </environmentVariables>
-              <arguments>
-                <argument>${project.basedir}/../bin/make-archives</argument>
-              </arguments>
-            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -113,12 +99,6 @@
           </plugin>
         </plugins>
       </build>
-    </profile>
-    <profile>
-      <id>dist</id>
-      <properties>
-        <exec.skip>false</exec.skip>
-      </properties>
     </profile>
     <profile>
       <!-- The packages' build runs this source with kv-cli's libraries, and it has no module of its own. -->
@@ -153,12 +133,6 @@
       </build>
     </profile>
     <profile>
-      <id>long</id>
-      <properties>
-        <exec.skip>false</exec.skip>
-      </properties>
-    </profile>
-    <profile>
       <!-- With -Dmaven.test.skip, as bin/kv-cluster builds, there is no such jar. -->
       <id>tests</id>
       <activation>
@@ -172,11 +146,6 @@
           <artifactId>kv-client</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>raftkv</groupId>
-          <artifactId>kv-testing</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.bench.machine.Launcher;
+import raftkv.cli.CleanEnvironment;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
 
@@ -81,6 +82,7 @@ class AddressesIT {
     Path data = directory.resolve("node" + id);
     nodes.add(
         Launcher.node(Installation.launcher("kv-server"), id, ports.get(id - 1), data)
+            .withoutVariables(CleanEnvironment.SETTINGS_PREFIX)
             .with("--peers", peers)
             .environment(names)
             .start(directory.resolve("out" + id)));

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.cli.CleanEnvironment;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
@@ -499,7 +500,7 @@ class LaunchersIT {
   }
 
   private Process start(Path launcher, Path output) throws IOException {
-    ProcessBuilder builder = new ProcessBuilder(launcher.toString());
+    ProcessBuilder builder = CleanEnvironment.process(launcher.toString());
     builder.environment().put("JAVA_HOME", telling.toString());
     builder.directory(directory.toFile()).redirectErrorStream(true);
     return builder.redirectOutput(output.toFile()).start();

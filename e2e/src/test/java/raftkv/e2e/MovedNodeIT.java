@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 
@@ -33,7 +34,7 @@ class MovedNodeIT {
       int port = cluster.awaitLeader().port();
       Path hosts = nameLeadsTo("127.0.0.2");
       ProcessBuilder put =
-          new ProcessBuilder(
+          CleanEnvironment.process(
               Installation.launcher("kv-cli").toString(),
               "--endpoints=moving.test:" + port,
               "--timeout=15s",

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
@@ -148,7 +149,7 @@ class PipelineIT {
               "--endpoints",
               endpoints,
               file.toString());
-      Process first = new ProcessBuilder(load).redirectError(said.toFile()).start();
+      Process first = CleanEnvironment.process(load).redirectError(said.toFile()).start();
       eventually("the first keys")
           .until(() -> client.count(prefix, ReadMode.LINEARIZABLE).count() > 500);
       first.destroyForcibly().waitFor();

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.ClientConfig;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvClient;
@@ -143,7 +144,7 @@ class RememberedAddressIT {
   }
 
   private Process startWriter(String endpoint) throws IOException {
-    return new ProcessBuilder(
+    return CleanEnvironment.process(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
             hosts("client", RECORDS),

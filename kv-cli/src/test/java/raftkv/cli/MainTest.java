@@ -80,7 +80,7 @@ class MainTest {
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     command.addAll(words);
     ProcessBuilder builder =
-        new ProcessBuilder(command)
+        CleanEnvironment.process(command)
             .redirectOutput(directory.resolve("out").toFile())
             .redirectError(directory.resolve("err").toFile());
     builder.environment().put("KV_ENDPOINTS", String.join(",", fixture.cluster().endpoints()));

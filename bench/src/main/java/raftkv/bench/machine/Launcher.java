@@ -62,6 +62,12 @@ public final class Launcher {
     return this;
   }
 
+  /** Removes the variables whose names start with the prefix. */
+  public Launcher withoutVariables(String prefix) {
+    builder.environment().keySet().removeIf(name -> name.startsWith(prefix));
+    return this;
+  }
+
   /** Sets the working directory. */
   public Launcher in(Path directory) {
     builder.directory(directory.toFile());

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.archive.Archive;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.Lock;
@@ -113,7 +114,8 @@ class ArchiveRestoreIT {
 
   private Process follow(Cluster cluster) throws IOException {
     String cli = Installation.launcher("kv-cli").toString();
-    ProcessBuilder builder = new ProcessBuilder(cli, "backup", "--follow", archive.toString());
+    ProcessBuilder builder =
+        CleanEnvironment.process(cli, "backup", "--follow", archive.toString());
     builder.environment().put("KV_ENDPOINTS", cluster.endpoints().get(0));
     builder.environment().putAll(Map.of("KV_USER", "root", "KV_PASSWORD", ROOT_PASSWORD));
     return builder

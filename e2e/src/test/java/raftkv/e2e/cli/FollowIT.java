@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.archive.Archive;
 import raftkv.archive.Problem;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
@@ -57,7 +58,7 @@ class FollowIT {
   private Process follow(Path archive) throws IOException {
     String cli = Installation.launcher("kv-cli").toString();
     Process process =
-        new ProcessBuilder(
+        CleanEnvironment.process(
                 cli,
                 "backup",
                 "--follow",

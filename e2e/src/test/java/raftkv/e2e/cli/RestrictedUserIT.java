@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
 import raftkv.client.Lock;
@@ -113,7 +114,7 @@ class RestrictedUserIT {
   private Process startWatch(Cluster cluster, long fromIndex) throws IOException {
     Path file = Files.writeString(directory.resolve("password"), password);
     ProcessBuilder builder =
-        new ProcessBuilder(
+        CleanEnvironment.process(
             Installation.launcher("kv-cli").toString(),
             "--user=app",
             "--password-file=" + file,

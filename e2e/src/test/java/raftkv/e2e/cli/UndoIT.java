@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvValue;
@@ -121,7 +122,7 @@ class UndoIT {
     Path err = directory.resolve("err");
     String launcher = Installation.launcher("kv-cli").toString();
     ProcessBuilder command =
-        new ProcessBuilder(launcher, "revert", "--prefix", "app/", "--to", "" + good)
+        CleanEnvironment.process(launcher, "revert", "--prefix", "app/", "--to", "" + good)
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .redirectError(err.toFile());
     command.environment().putAll(cli.environment());

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 
@@ -128,7 +129,8 @@ class UserCommandsIT {
     assumeTrue(Files.isExecutable(SCRIPT), "needs script(1) for a terminal");
     Path screen = directory.resolve("screen");
     String command = "'" + Installation.launcher("kv-cli") + "' --user root user add carol > added";
-    ProcessBuilder builder = new ProcessBuilder(SCRIPT.toString(), "-qec", command, "/dev/null");
+    ProcessBuilder builder =
+        CleanEnvironment.process(SCRIPT.toString(), "-qec", command, "/dev/null");
     builder.directory(directory.toFile()).redirectOutput(screen.toFile());
     builder.environment().putAll(anonymous.environment());
     Process terminal = builder.start();

@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.condition.OS;
 import raftkv.bench.machine.Launcher;
+import raftkv.cli.CleanEnvironment;
 
 /**
  * One node of a cluster. It can be started several times on the same directory. Owned by one
@@ -42,7 +43,7 @@ public final class NodeProcess {
   private @Nullable Process process;
   private @Nullable Path otherHome;
   private List<String> programOptions = List.of();
-  private String heap = System.getenv().getOrDefault("KV_HEAP", HEAP);
+  private String heap = System.getProperty("node.heap", HEAP);
   private int clientPort;
   private int openFiles;
   private int runs;
@@ -140,6 +141,7 @@ public final class NodeProcess {
     Path program =
         otherHome == null ? Installation.launcher("kv-server") : otherHome.resolve("bin/kv-server");
     return Launcher.node(program, id, port, dataDirectory())
+        .withoutVariables(CleanEnvironment.SETTINGS_PREFIX)
         .with(clientPort == 0 ? List.of() : List.of("--client-port", "" + clientPort))
         .with(clusterOptions)
         .with(moreOptions)
@@ -151,13 +153,17 @@ public final class NodeProcess {
    * most of the CPU time of its short life.
    */
   public void start() {
-    String options = System.getenv().getOrDefault("KV_JAVA_OPTS", QUICK_COMPILER);
-    startWith(Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", options));
+    startWith(Map.of("KV_HEAP", heap, "KV_JAVA_OPTS", javaOptionsOr(QUICK_COMPILER)));
+  }
+
+  /** The nodes' JVM options, which a run can replace with {@code -Dnode.javaOptions}. */
+  public static String javaOptionsOr(String usual) {
+    return System.getProperty("node.javaOptions", usual);
   }
 
   /** Starts the node with the compilers of production and a heap such as {@code 64m}. */
   public void startWithHeap(String size) {
-    startWith(Map.of("KV_HEAP", size));
+    startWith(Map.of("KV_HEAP", size, "KV_JAVA_OPTS", javaOptionsOr("")));
   }
 
   /** Starts the node with additional environment variables. */

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import raftkv.cli.CleanEnvironment;
 
 /**
  * The result of a program that has ended.
@@ -29,7 +30,7 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
       Path out = Files.createTempFile("kv-e2e", ".out");
       Path err = Files.createTempFile("kv-e2e", ".err");
       try {
-        ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
+        ProcessBuilder builder = CleanEnvironment.process(command).directory(directory.toFile());
         builder.redirectOutput(out.toFile()).redirectError(err.toFile());
         builder.redirectInput(ProcessBuilder.Redirect.DISCARD.file());
         builder.environment().putAll(environment);

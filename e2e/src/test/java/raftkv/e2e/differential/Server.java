@@ -24,6 +24,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.machine.Launcher;
 import raftkv.bench.machine.Processes;
+import raftkv.cli.CleanEnvironment;
 import raftkv.e2e.cluster.Installation;
 import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.StatusRequest;
@@ -168,7 +169,11 @@ final class Server implements AutoCloseable {
   private static Server startOurs() {
     int port = Installation.freePorts(1).get(0);
     return start(
-        port, true, data -> Launcher.node(Installation.launcher("kv-server"), 1, port, data));
+        port,
+        true,
+        data ->
+            Launcher.node(Installation.launcher("kv-server"), 1, port, data)
+                .withoutVariables(CleanEnvironment.SETTINGS_PREFIX));
   }
 
   /** Starts the server that the function returns for a data directory. */

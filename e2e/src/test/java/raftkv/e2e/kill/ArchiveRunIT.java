@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.AuthCalls;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
@@ -136,7 +137,7 @@ class ArchiveRunIT {
 
   private void startArchiver(Cluster cluster) throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder(
+        CleanEnvironment.process(
             Installation.launcher("kv-cli").toString(),
             "backup",
             "--follow",

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
@@ -51,7 +52,7 @@ final class UpgradedArchiver implements AutoCloseable {
 
   private Process launch(Path program) throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder(program.toString(), "backup", "--follow", "archive")
+        CleanEnvironment.process(program.toString(), "backup", "--follow", "archive")
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()));

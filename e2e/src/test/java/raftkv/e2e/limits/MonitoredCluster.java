@@ -65,7 +65,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
     limits = AdjustableLimits.newBuilder().setMaxHistoryBytes(historyBytes).build();
     // Within the life of these nodes, the optimizing compiler pays off only for password hashes.
     String compiler = STRICT || hasUsers ? "" : "-XX:TieredStopAtLevel=1";
-    String options = System.getenv().getOrDefault("KV_JAVA_OPTS", compiler);
+    String options = NodeProcess.javaOptionsOr(compiler);
     environment = Map.of("KV_HEAP", heap, "KV_DIRECT", direct, "KV_JAVA_OPTS", options);
   }
 

@@ -74,7 +74,7 @@ class RetainedHeapIT {
    * first needs a heap buffer, and the dead space that a full collection otherwise leaves.
    */
   private static final String JVM_OPTIONS =
-      System.getenv().getOrDefault("KV_JAVA_OPTS", "-XX:TieredStopAtLevel=1")
+      NodeProcess.javaOptionsOr("-XX:TieredStopAtLevel=1")
           + " -Dio.grpc.netty.shaded.io.netty.allocator.numHeapArenas=0 -XX:MarkSweepDeadRatio=0";
 
   private static final List<String> KEYS =

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.awaitility.core.ConditionFactory;
 import raftkv.bench.machine.Launcher;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.AuthCalls;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
@@ -144,6 +145,7 @@ final class Deployment implements AutoCloseable {
   Launcher cli() {
     Path files = certificates.of(OPERATOR);
     return new Launcher(List.of(Installation.launcher("kv-cli").toString()))
+        .withoutVariables(CleanEnvironment.SETTINGS_PREFIX)
         .with("--endpoints=" + endpoints(), "--tls-ca=" + ca())
         .with("--tls-cert=" + files.resolve("tls.crt"), "--tls-key=" + files.resolve("tls.key"))
         .environment(clocks.environment());

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.cli.Main;
 
 /** SIGTERM during a transfer. It needs a process of its own, because shutdown hooks handle it. */
@@ -78,7 +79,7 @@ class BackupSignalTest {
     command.addAll(List.of(Main.class.getName(), "--endpoints=127.0.0.1:" + member.port, "backup"));
     command.addAll(List.of(arguments));
     process =
-        new ProcessBuilder(command)
+        CleanEnvironment.process(command)
             .redirectErrorStream(true)
             .redirectOutput(log().toFile())
             .start();
