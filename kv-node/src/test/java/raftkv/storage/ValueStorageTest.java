@@ -18,10 +18,12 @@ import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.ValueStore;
 import raftkv.raft.Bytes;
+import raftkv.state.KvStateMachine;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.KvValue;
 import raftkv.storage.snapshot.SnapshotDump;
 import raftkv.storage.values.FileReferences;
+import raftkv.storage.wal.DamagedLog;
 import raftkv.values.ValueHandle;
 import raftkv.values.ValueLocation;
 import raftkv.values.ValueUnavailable;
@@ -323,6 +325,22 @@ final class ValueStorageTest {
         });
 
     assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.RanOut.class);
+  }
+
+  @Test
+  void aRepairOfTheLogKeepsTheSegmentsThatHoldLiveValues() {
+    fill(node, 30);
+    node.node.snapshots.save(node.machine.captureState(), 1, saved -> {});
+    node.node.run();
+    MemoryDisk copy = disk.afterKill();
+    DataDirectory directory = DataDirectory.open(copy, NodeFiles.NODE, warning -> {});
+    var found = NodeFiles.intact(directory, NodeFiles.SMALL, new KvStateMachine(), warning -> {});
+    directory.closeUnstartedLogs();
+
+    DamagedLog log = DamagedLog.examine(directory, NodeFiles.SMALL, found.snapshot());
+    log.replaceBy(log.fragments(), warning -> {});
+
+    assertThat(new ValueNode(copy.afterKill()).readAll()).isEqualTo(node.machine.hash());
   }
 
   @Test
