@@ -17,6 +17,9 @@ final class LayersTest {
   private static final JavaClasses CODE =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
+          // These are on the class path only for the tests of kv-cli.
+          .withImportOption(place -> !place.contains("-tests.jar"))
+          .withImportOption(place -> !place.contains("/raftkv/testing/"))
           .importPackages("raftkv");
 
   @ParameterizedTest
