@@ -1,6 +1,7 @@
 """What clients see during and after an overload, of nodes with a CPU quota. docs/benchmarks.md describes the rows."""
 
 import contextlib
+import itertools
 import os
 import signal
 import statistics
@@ -13,7 +14,7 @@ from applications import PORT
 from cluster import Cluster, Node, System, each, seconds_until
 from crowd import Crowd, Outcome
 from outages import OPTIONS, await_ready
-from session import THIS_TREE, Session
+from session import THIS_TREE, Session, rotated
 from timeline import LEFT, PANEL, PLOT_HEIGHT, PLOT_WIDTH, TOP, panels, text
 
 QUOTA = 0.2
@@ -22,6 +23,7 @@ RELAXED = 0.9
 HOLDERS, MANY_HOLDERS = 72, 2000
 OTHER_HOLDERS = (1000, 1500, 3000, 4000, 6000)
 SPIKE_BEGIN, SPIKE_END, SPIKE_RUN = 4, 14, 40
+WARM_UP_SECONDS = 25
 HERD_SECONDS = 90
 # For the renewals that a freeze has held up, and for Go's client, which checks its leases once a second.
 THAW_SECONDS = 2
@@ -62,8 +64,8 @@ class Trial:
             self.crowd.java.ask("offer", round(kv_client_rate), 1)
         return statistics.mean(self.crowd.finish(seconds).served[2:])
 
-    def warm_up(self, seconds: int) -> None:
-        self.saturate(3 if self.cluster.system.is_etcd else seconds, 500)
+    def warm_up(self) -> None:
+        self.saturate(3 if self.cluster.system.is_etcd else WARM_UP_SECONDS, 500)
         self.limit(self.quota)
         self.capacity = self.saturate(5, 500)
         self.relax()
@@ -248,26 +250,35 @@ def on_warm_clusters(session: Session) -> None:
         "all frozen": all_pause,
     }
     charts: dict[str, list[str]] = {}
-    with contextlib.ExitStack() as undo:
-        trials = [undo.enter_context(new_trial(session, system)) for system in session.systems]
-        for trial in trials:
-            trial.warm_up(30)
-        for trial in session.in_turns(trials) if session.chosen(rows) else ():
-            trial.record("C, calls per second", trial.measure_capacity())
-            for row in session.chosen(rows):
+    # One cluster can stay slower than another of the same version, so each round gets new ones.
+    for number in range(session.rounds) if session.chosen(rows) else ():
+        with contextlib.ExitStack() as undo:
+            trials = [undo.enter_context(new_trial(session, it)) for it in rotated(session.systems, number)]
+            for trial in trials:
+                trial.warm_up()
+            for trial in trials:
+                trial.record("C, calls per second", trial.measure_capacity())
+            for row, trial in itertools.product(session.chosen(rows), trials):
                 outcome, label = rows[row](trial), trial.cluster.system.label
                 if isinstance(outcome, Outcome) and label not in charts:
                     charts[label] = panel("raft-kv" if label == THIS_TREE else label, trial.capacity, outcome)
                     (session.logs / "overload.svg").write_text(panels(list(charts.values())))
-        for holders in OTHER_HOLDERS if session.chosen(["holders"]) else ():
-            if not leader_stalls(trials[0], holders):
+
+
+def raise_holders(session: Session) -> None:
+    """Freezes this tree's leader with more and more lease holders, until the cluster fails to keep up."""
+    with new_trial(session, session.systems[0]) as trial:
+        trial.warm_up()
+        for holders in OTHER_HOLDERS:
+            if not leader_stalls(trial, holders):
                 break
 
 
 def overload(session: Session) -> None:
     """Stalls, spikes and herds of clients, on nodes with 0.2 core. Draws overload.svg, of the first round."""
-    if session.chosen(["frozen leader", "spike", "2 times capacity", "5 times capacity", "all frozen", "holders"]):
-        on_warm_clusters(session)
+    on_warm_clusters(session)
+    if session.chosen(["holders"]):
+        raise_holders(session)
     herds = {"HTTP herd": http_herd, "TLS herd": tls_herd, "starved leader": starved_leader}
     for row in session.chosen(herds):
         for system in session.in_turns(session.systems):
@@ -275,6 +286,6 @@ def overload(session: Session) -> None:
                 herds[row](trial)
     for system in session.systems if session.chosen(["no quota"]) else ():
         with new_trial(session, system, os.cpu_count() or 1) as trial:
-            trial.warm_up(25)
+            trial.warm_up()
             trial.record("spike, no quota: C, calls per second", trial.measure_capacity())
             spike(trial, "spike, no quota")

@@ -51,8 +51,7 @@ class Session:
     def in_turns(self, rivals: list[T]) -> Iterator[T]:
         """Yields each cluster or system once per round, and another one first each time."""
         for first in range(self.rounds):
-            for offset in range(len(rivals)):
-                yield rivals[(first + offset) % len(rivals)]
+            yield from rotated(rivals, first)
 
     def record(self, cluster: Cluster, name: str, value: float, at_most: float | None = None) -> None:
         """The limit applies only to this tree. Limits are counts or generous deadlines, never speeds."""
@@ -75,6 +74,10 @@ class Session:
                 ratio = f"{statistics.median(ours) / theirs:.2f}" if ours and theirs else ""
                 rows[-1] += [summary(values[other]), ratio]
         return markdown(*rows)
+
+
+def rotated(rivals: list[T], first: int) -> list[T]:
+    return [rivals[(first + offset) % len(rivals)] for offset in range(len(rivals))]
 
 
 def markdown(titles: list[str], *rows: list[str]) -> str:
