@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -13,6 +15,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
+import raftkv.client.ListPage;
+import raftkv.client.PageRequest;
+import raftkv.client.ReadMode;
 import raftkv.e2e.RecordingStubs.Kind;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
@@ -86,10 +91,18 @@ class SheddingIT {
   /** A key's version counts its writes, so it shows one that was refused or applied twice. */
   private void audit(Cluster cluster) {
     try (KvClient client = cluster.connect(Waiting.PATIENCE)) {
+      // A get for each key would take thousands of round trips.
+      long from = System.nanoTime();
+      Map<String, KvEntry> entries = new HashMap<>();
+      PageRequest request = PageRequest.of("");
+      do {
+        ListPage page = client.list(request, ReadMode.LINEARIZABLE);
+        page.entries().forEach(entry -> entries.put(entry.key(), entry));
+        request = request.after(page);
+      } while (!request.token().isEmpty());
       for (int number = 0; number < KEYS_PER_BURST * bursts; number++) {
         String key = RecordingStubs.key(number);
-        long from = System.nanoTime();
-        KvEntry entry = client.get(key).entry();
+        KvEntry entry = entries.get(key);
         assertThat(entry).as("the put without a deadline of %s", key).isNotNull();
         assertThat(entry.version())
             .as("the version of %s after %s", key, records.history.of(key))
