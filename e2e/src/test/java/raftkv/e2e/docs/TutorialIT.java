@@ -63,6 +63,7 @@ final class TutorialIT extends ExamplesFixture {
     recipes.failWithoutCluster();
   }
 
+  @Tag("release")
   @ParameterizedTest
   @EnumSource
   void clusterWithAPast(Past past) throws Exception {

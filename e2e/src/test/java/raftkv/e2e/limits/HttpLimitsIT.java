@@ -30,6 +30,7 @@ import raftkv.e2e.cluster.HttpSocket.Response;
  */
 @Tag("long")
 @Tag("limits")
+@Tag("release")
 class HttpLimitsIT {
   private static final int MAX_HEADER_BYTES = 8 << 10;
   private static final int MAX_BODY_BYTES = 3 << 20;

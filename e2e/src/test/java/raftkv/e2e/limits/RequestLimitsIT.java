@@ -32,6 +32,7 @@ import raftkv.e2e.cluster.NodeProcess;
 /** Value size, operations per transaction, keys per range and leases, with capped memory. */
 @Tag("long")
 @Tag("limits")
+@Tag("release")
 class RequestLimitsIT {
   private static final int MAX_KEY_BYTES = 64 << 10;
   private static final int MAX_VALUE_BYTES = 3 << 19;

@@ -28,6 +28,7 @@ import raftkv.bench.pressure.Watchers;
 /** Watchers per key, streams per connection and slow readers, with capped memory. */
 @Tag("long")
 @Tag("limits")
+@Tag("release")
 class StreamLimitsIT {
   private static final int MAX_STREAMS_PER_CONNECTION = 6_144;
   private static final ByteString SMALL = Bulk.value(16);
