@@ -93,7 +93,7 @@
          than most default tests do. Only the large modules that others wait for get two, because nothing else
          can be built meanwhile. Many long tests wait, so they get more JVMs than there are cores. -->
     <test.forks.default>1</test.forks.default>
-    <test.forks.long>4</test.forks.long>
+    <test.forks.long>3</test.forks.long>
     <test.forks>${test.forks.default}</test.forks>
     <!-- Tests provoke faults, so their output goes to target/*-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>

@@ -17,9 +17,10 @@ newest := $(lastword $(all-releases))
 
 # --- The build
 
-compile build: private kind = setup
+compile build build-packages: private kind = setup
 compile: ; on_default_jdk mvn -B -q -DskipTests -Dexec.skip -Pclients package
-build: compile; build_packages; bin/make-archives --if-missing
+build: compile; bin/make-archives --if-missing
+build-packages: build; without_compiling build_packages
 
 test-programs patroni-programs lab-programs cloud-programs: private kind = setup
 test-programs: ; install_test_programs
@@ -47,17 +48,15 @@ gate-rest: lint-java simulator packages languages readme-calls failover partitio
 lint-java simulator: private kind = spare
 lint-java: ; on_default_jdk lint_java
 simulator: build; .ci/seeds --simulator
-packages: $(built); e2e/packages
-languages: $(built); e2e/languages
+packages languages: build-packages test-programs; e2e/$@
 readme-calls: $(built); e2e/readme-calls "$$(.ci/install-buf)"
 failover partition: $(built); with_short_lived_nodes demo/$@.sh
 api: build newest-release; e2e/compatibility $(newest)
 upgrade: $(built) newest-release; upgrade $(newest)
 fuzz: build; .ci/seeds --fuzz
 raft-page: build; simulation/plant raft-vote-for-shorter-log; bench/run elections --trials 10 --out "$$scratch/elections"
-long-tests: $(built); long_tests -DskipITs
-process-tests: $(built)
-	long_tests -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=true
+long-tests: $(built); long_unit_tests
+process-tests: $(built); long_process_tests
 
 # --- The stages of a release. `.ci/release --help` prints the lines with two hashes.
 
@@ -71,7 +70,8 @@ rare-bugs: build
 seeds: build; .ci/seeds --release
 
 ## tests       the tests with the tag `release`
-tests: $(built); long_tests -Dtest.groups=release -Dtest.excluded.groups= -Dexhaustive=true
+tests: release-unit-tests release-process-tests
+release-%-tests: $(built); long_$*_tests -Dtest.groups=release -Dtest.excluded.groups= -Dexhaustive=true
 
 ## exhaustive  the other long tests that have more repetitions, with all of them
 exhaustive: $(built); exhaustive_tests
@@ -161,8 +161,8 @@ docker-failover: $(built); with_docker demo/failover.sh --docker
 
 ## systemd     the production guide, a restore and an upgrade, on machines with systemd
 systemd: systemd-guide systemd-upgrade
-systemd-guide: build lab-programs; e2e/lab/check-systemd guide dist/target/raftkv_*.deb dist/target/raftkv-*.tar.gz
-systemd-upgrade: build lab-programs newest-release
+systemd-guide: build-packages lab-programs; e2e/lab/check-systemd guide dist/target/raftkv_*.deb dist/target/raftkv-*.tar.gz
+systemd-upgrade: build-packages lab-programs newest-release
 	released=$$(build_release $(newest))
 	(cd "$$released" && build_packages)
 	e2e/lab/check-systemd upgrade "$$released"/dist/target/raftkv_*.deb dist/target/raftkv_*.deb
@@ -171,4 +171,4 @@ systemd-upgrade: build lab-programs newest-release
 kubernetes: build lab-programs; .ci/docker e2e/lab/check-kubernetes
 
 ## migration   Kubernetes moves from etcd and back
-migration: $(built) lab-programs; e2e/lab/check-migration dist/target/raftkv_*.deb
+migration: build-packages test-programs lab-programs; e2e/lab/check-migration dist/target/raftkv_*.deb

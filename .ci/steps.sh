@@ -120,10 +120,11 @@ lint_java() {
     mvn -B -Plint -DskipTests verify
 }
 
-# Runs a command whose Maven calls reuse the generated code, the runnable jars and their class archives.
-without_rebuild() {
-  MAVEN_OPTS="${MAVEN_OPTS:-} -Dprotobuf.skip=true -Dmaven.main.skip=true -Dmaven.shade.skip=true -Dexec.skip=true" "$@"
-}
+# Runs a command whose Maven calls reuse the generated code, the product's classes and the runnable jars.
+without_compiling() { MAVEN_OPTS="${MAVEN_OPTS:-} -Dprotobuf.skip=true -Dmaven.main.skip=true -Dmaven.shade.skip=true" "$@"; }
+
+# They also reuse the class archives.
+without_rebuild() { MAVEN_OPTS="${MAVEN_OPTS:-} -Dexec.skip=true" without_compiling "$@"; }
 
 # Runs a command whose nodes stop before the optimizing compiler would pay off.
 with_short_lived_nodes() { KV_JAVA_OPTS=-XX:TieredStopAtLevel=1 "$@"; }
@@ -145,6 +146,13 @@ verify_all_modules() {
 }
 
 long_tests() { without_skips without_rebuild verify_all_modules -Plong "$@"; }
+
+# Many of these wait, so two modules run at a time.
+long_unit_tests() { long_tests -T 2 -DskipITs "$@"; }
+
+long_process_tests() {
+  long_tests -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=true "$@"
+}
 
 exhaustive_tests() {
   local classes

@@ -12,7 +12,6 @@
   <properties>
     <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
-    <test.forks.long>3</test.forks.long>
   </properties>
 
   <dependencies>
