@@ -250,7 +250,7 @@ def on_warm_clusters(session: Session) -> None:
         "all frozen": all_pause,
     }
     charts: dict[str, list[str]] = {}
-    # One cluster can stay slower than another of the same version, so each round gets new ones.
+    # Each round gets new clusters, so that the rounds are independent.
     for number in range(session.rounds) if session.chosen(rows) else ():
         with contextlib.ExitStack() as undo:
             trials = [undo.enter_context(new_trial(session, it)) for it in rotated(session.systems, number)]
