@@ -241,6 +241,14 @@ def new_trial(session: Session, system: System, quota: float = QUOTA, *, tls: bo
         yield Trial(undo, session, system, quota, tls)
 
 
+def share_capacity(trials: list[Trial]) -> None:
+    """Gives all versions of raft-kv the same load. Otherwise the faster one would get more, and recover later."""
+    versions = [trial for trial in trials if not trial.cluster.system.is_etcd]
+    mean = statistics.mean(trial.capacity for trial in versions)
+    for trial in versions:
+        trial.capacity = mean
+
+
 def on_warm_clusters(session: Session) -> None:
     rows: dict[str, Callable[[Trial], object]] = {
         "frozen leader": leader_stalls,
@@ -258,6 +266,7 @@ def on_warm_clusters(session: Session) -> None:
                 trial.warm_up()
             for trial in trials:
                 trial.record("C, calls per second", trial.measure_capacity())
+            share_capacity(trials)
             for row, trial in itertools.product(session.chosen(rows), trials):
                 outcome, label = rows[row](trial), trial.cluster.system.label
                 if isinstance(outcome, Outcome) and label not in charts:
