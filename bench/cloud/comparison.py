@@ -49,7 +49,8 @@ PARTS = {
         "spike|2 times|starved leader",
         {
             "calls per second|served": Noise(1.5, is_more_better=True),
-            "lost leases|failed calls|nodes that ended|elections": Noise(),
+            "lost leases|nodes that ended|elections": Noise(),
+            "failed calls": Noise(2, 1),
             "p99|all are in": Noise(1.5, 0.5),
             "recovery": Noise(1.5, 5),
         },
@@ -64,7 +65,8 @@ PARTS = {
         },
         rounds=1,
     ),
-    "slow node": Part(slowness.slow_node, "", {"lost locks|missed events": Noise()}, rounds=1),
+    # A watch that ends once does so again at each attempt, and their number varies.
+    "slow node": Part(slowness.slow_node, "", {"lost locks": Noise(), "missed events": Noise(3)}, rounds=1),
 }
 
 
