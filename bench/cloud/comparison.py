@@ -66,7 +66,7 @@ PARTS = {
         rounds=1,
     ),
     # A watch that ends once does so again at each attempt, and their number varies.
-    "slow node": Part(slowness.slow_node, "", {"lost locks": Noise(), "missed events": Noise(3)}, rounds=1),
+    "slow node": Part(slowness.slow_node, "", {"lost locks": Noise(), "missed events": Noise(1.5)}, rounds=1),
 }
 
 
