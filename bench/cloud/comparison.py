@@ -49,8 +49,7 @@ PARTS = {
         "spike|2 times|starved leader",
         {
             "calls per second|served": Noise(1.5, is_more_better=True),
-            "lost leases|nodes that ended|elections": Noise(),
-            "failed calls": Noise(2, 1),
+            "lost leases|failed calls|nodes that ended|elections": Noise(),
             "p99|all are in": Noise(1.5, 0.5),
             "recovery": Noise(1.5, 5),
         },
@@ -65,8 +64,7 @@ PARTS = {
         },
         rounds=1,
     ),
-    # A watch that ends once does so again at each attempt, and their number varies.
-    "slow node": Part(slowness.slow_node, "", {"lost locks": Noise(), "missed events": Noise(1.5)}, rounds=1),
+    "slow node": Part(slowness.slow_node, "", {"lost locks|missed events": Noise()}, rounds=1),
 }
 
 
