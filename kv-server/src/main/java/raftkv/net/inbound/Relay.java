@@ -121,7 +121,7 @@ public final class Relay {
     /** When each of the pending batches was handed over. */
     private final Queue<Long> pendingSince = new ConcurrentLinkedQueue<>();
 
-    private Link(ClientLane own, long maxPendingBytes) {
+    Link(ClientLane own, long maxPendingBytes) {
       OnThread io = new OnThread(own.thread);
       this.maxPendingBytes = maxPendingBytes;
       this.resume = () -> io.later(own::wake);

@@ -23,6 +23,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -218,19 +219,28 @@ class ReceiveQueueTest {
   @ParameterizedTest
   @CsvSource({"0, 2", "30, 30", "50, 50", "500, 50"})
   void aSliceGetsTheCpuTimeThatTheNodeHasTaken(int nodeMillis, int sliceMillis) {
-    assertThat(servedBeforeTurns(lane.tasks, 1, nodeMillis))
+    assertThat(servedBeforeTurns(lane, 1, nodeMillis))
         .startsWith(2, 2 + sliceMillis, 2 + 2 * sliceMillis);
   }
 
   @ParameterizedTest
   @CsvSource({"2, 5", "5, 2", "20, 2", "50, 1"})
   void aLongTurnEarnsOnlyTwoBatchesOrTenMilliseconds(int batchMillis, int batches) {
-    assertThat(servedBeforeTurns(lane.busy, batchMillis, 50))
+    assertThat(servedBeforeTurns(lane.busy::add, batchMillis, 50))
         .startsWith(1, 1 + batches, 1 + 2 * batches);
   }
 
+  @Test
+  void batchesOfTheClientPortAlsoShortenASlice() {
+    Relay relay = new Relay(null, lane, List.of());
+    Relay.Link link = relay.new Link(new ClientLane(thread, BUDGET), Long.MAX_VALUE);
+    Executor asFullBatch = work -> link.toLoop(work, 1 << 20);
+
+    assertThat(servedBeforeTurns(asFullBatch, 5, 50)).startsWith(1, 3, 5);
+  }
+
   /** As under a CPU quota, each piece of work is followed by a pause. */
-  private List<Integer> servedBeforeTurns(ClientLane.Share share, int workMillis, int nodeMillis) {
+  private List<Integer> servedBeforeTurns(Executor queue, int workMillis, int nodeMillis) {
     isHeld = false;
     AtomicInteger served = new AtomicInteger();
     List<Integer> servedBeforeTurns = new ArrayList<>();
@@ -242,7 +252,7 @@ class ReceiveQueueTest {
           clock.advance(nodeMillis, MILLISECONDS);
         };
     for (int i = 0; i < 200; i++) {
-      share.add(
+      queue.execute(
           () -> {
             clock.advance(workMillis + 4, MILLISECONDS);
             pausedNanos += MILLISECONDS.toNanos(4);
