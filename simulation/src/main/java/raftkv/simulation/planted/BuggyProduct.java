@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
+import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 import raftkv.simulation.Scenario;
@@ -25,6 +26,12 @@ import raftkv.simulation.Scenario;
  * class path.
  */
 final class BuggyProduct implements AutoCloseable {
+  private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
+
+  /** Shared, because indexing the class path takes longer than compiling a bug. */
+  private static final StandardJavaFileManager FILES =
+      COMPILER.getStandardFileManager(null, null, null);
+
   private final URLClassLoader loader;
   private final Method trial;
 
@@ -68,28 +75,14 @@ final class BuggyProduct implements AutoCloseable {
     return sources;
   }
 
-  private static void runCompiler(Bug bug, List<File> sources, Path classes) throws IOException {
-    JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+  private static synchronized void runCompiler(Bug bug, List<File> sources, Path classes)
+      throws IOException {
+    FILES.setLocationFromPaths(StandardLocation.CLASS_OUTPUT, List.of(classes));
     StringWriter output = new StringWriter();
-    try (StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
-      List<String> options =
-          List.of(
-              "--release",
-              "17",
-              "-nowarn",
-              "-proc:none",
-              "-cp",
-              System.getProperty("java.class.path"),
-              "-d",
-              classes.toString());
-      boolean good =
-          compiler
-              .getTask(
-                  output, files, null, options, null, files.getJavaFileObjectsFromFiles(sources))
-              .call();
-      if (!good) {
-        throw new IllegalArgumentException(bug.name() + " does not compile: " + output);
-      }
+    List<String> options = List.of("-nowarn", "-proc:none");
+    var units = FILES.getJavaFileObjectsFromFiles(sources);
+    if (!COMPILER.getTask(output, FILES, null, options, null, units).call()) {
+      throw new IllegalArgumentException(bug.name() + " does not compile: " + output);
     }
   }
 
