@@ -81,9 +81,12 @@
     <lint.categories>-Xlint:all</lint.categories>
     <!-- Set for newer virtual machines by a profile below. -->
     <test.jvm.newer/>
-    <!-- Short tests run faster without Java's second compiler; profile "long" uses it. Turning it off also
-         shrinks the default code cache to 48 MB. -->
-    <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.jvm.compiler>
+    <!-- Most tests run faster without C2. Turning it off also shrinks the default code cache to 48 MB. Modules whose
+         long tests compute for minutes use C2, with less inlining, because each fork compiles the same code again. -->
+    <test.jvm.c1>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.jvm.c1>
+    <test.jvm.c2>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jvm.c2>
+    <test.jvm.compiler>${test.jvm.c1}</test.jvm.compiler>
+    <test.jvm.compiler.long>${test.jvm.c1}</test.jvm.compiler.long>
     <!-- Huge pages save page faults. Only Linux knows the option, and it would warn where they are disabled. -->
     <test.jvm.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.jvm.pages>
     <!-- Loads classes without verifying them, and without a full GC each time the metaspace grows. -->
@@ -623,8 +626,7 @@
       <properties>
         <test.groups>long</test.groups>
         <test.forks>${test.forks.long}</test.forks>
-        <!-- Each fork compiles the same code again. With less inlining, that takes far less CPU time. -->
-        <test.jvm.compiler>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:MaxInlineLevel=6</test.jvm.compiler>
+        <test.jvm.compiler>${test.jvm.compiler.long}</test.jvm.compiler>
         <test.excluded.groups>release</test.excluded.groups>
       </properties>
     </profile>

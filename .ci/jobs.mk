@@ -45,7 +45,7 @@ lint-scripts: ; lint_other_languages
 alerts: test-programs; promtool test rules monitoring/alerts_test.yml
 
 gate-rest: lint-java simulator packages languages readme-calls failover partition api upgrade fuzz raft-page long-tests process-tests
-lint-java simulator: private kind = spare
+lint-java: private kind = spare
 lint-java: ; on_default_jdk lint_java
 simulator: build; .ci/seeds --simulator
 packages languages: build-packages test-programs; e2e/$@

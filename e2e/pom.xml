@@ -13,7 +13,6 @@
     <test.forks.default>2</test.forks.default>
     <!-- Each fork runs a cluster of processes. -->
     <test.forks.long>2</test.forks.long>
-    <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
   </properties>
 
   <dependencies>

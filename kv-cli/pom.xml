@@ -10,7 +10,6 @@
   <description>The command line on top of kv-client</description>
 
   <properties>
-    <test.jvm.compiler>-XX:TieredStopAtLevel=1</test.jvm.compiler>
     <main.class>raftkv.cli.Main</main.class>
   </properties>
 

@@ -13,6 +13,7 @@
     <!-- These tests never wait, so more JVMs would only add warm-up time. -->
     <test.forks.default>2</test.forks.default>
     <test.forks.long>2</test.forks.long>
+    <test.jvm.compiler.long>${test.jvm.c2}</test.jvm.compiler.long>
   </properties>
 
   <dependencies>

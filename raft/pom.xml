@@ -12,6 +12,7 @@
   <properties>
     <!-- These tests never wait, so more JVMs would only add warm-up time. -->
     <test.forks.long>2</test.forks.long>
+    <test.jvm.compiler.long>${test.jvm.c2}</test.jvm.compiler.long>
   </properties>
 
   <dependencies>
