@@ -77,11 +77,11 @@ release-%-tests: $(built); long_$*_tests -Dtest.groups=release -Dtest.excluded.g
 exhaustive: $(built); exhaustive_tests
 
 ## endurance   kills, lost disks, archives and full disks, for minutes each
-endurance: kill-run wipe-run archive-run clients-run recovery-run
+endurance: kill-run wipe-run archive-run libraries-run recovery-run
 kill-run: $(built); process_test KillRunIT -Dkills=50
 wipe-run: $(built); process_test WipeRunIT -Dwipes=20
 archive-run: $(built); process_test ArchiveRunIT -Drounds=10
-clients-run: $(built); process_test ClientsRunIT -Drun.seconds=300 -Dlock.seconds=4
+libraries-run: $(built); process_test ClientsRunIT -Drun.seconds=300 -Dlock.seconds=4
 recovery-run: $(built); process_test RecoveryRun -Drun.minutes=10
 
 ## deletion    every way of deleting frees a full disk
