@@ -109,7 +109,8 @@ final class PaperNode {
   }
 
   void diskDone() {
-    while (node.disk().hasQueued()) {
+    for (int writes = 0; node.disk().hasQueued(); writes++) {
+      Check.that(writes < 1000, "a node without input stops writing");
       cluster.persistOne(node);
     }
   }
