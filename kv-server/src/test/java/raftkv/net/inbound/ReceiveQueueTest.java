@@ -219,14 +219,15 @@ class ReceiveQueueTest {
   @ParameterizedTest
   @CsvSource({"0, 2", "30, 30", "50, 50", "500, 50"})
   void aSliceGetsTheCpuTimeThatTheNodeHasTaken(int nodeMillis, int sliceMillis) {
-    assertThat(servedBeforeTurns(lane, 1, nodeMillis))
+    assertThat(servedBeforeTurns(lane, 1, 4, nodeMillis))
         .startsWith(2, 2 + sliceMillis, 2 + 2 * sliceMillis);
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 5", "5, 2", "20, 2", "50, 1"})
-  void aLongTurnEarnsOnlyTwoBatchesOrTenMilliseconds(int batchMillis, int batches) {
-    assertThat(servedBeforeTurns(lane.busy::add, batchMillis, 50))
+  @CsvSource({"2, 0, 5", "2, 80, 2", "5, 4, 2", "20, 80, 2", "50, 4, 1"})
+  void aLongTurnEarnsOnlyTwoBatchesOrTenMilliseconds(
+      int batchMillis, int pauseMillis, int batches) {
+    assertThat(servedBeforeTurns(lane.busy::add, batchMillis, pauseMillis, 50))
         .startsWith(1, 1 + batches, 1 + 2 * batches);
   }
 
@@ -236,11 +237,12 @@ class ReceiveQueueTest {
     Relay.Link link = relay.new Link(new ClientLane(thread, BUDGET), Long.MAX_VALUE);
     Executor asFullBatch = work -> link.toLoop(work, 1 << 20);
 
-    assertThat(servedBeforeTurns(asFullBatch, 5, 50)).startsWith(1, 3, 5);
+    assertThat(servedBeforeTurns(asFullBatch, 5, 4, 50)).startsWith(1, 3, 5);
   }
 
   /** As under a CPU quota, each piece of work is followed by a pause. */
-  private List<Integer> servedBeforeTurns(Executor queue, int workMillis, int nodeMillis) {
+  private List<Integer> servedBeforeTurns(
+      Executor queue, int workMillis, int pauseMillis, int nodeMillis) {
     isHeld = false;
     AtomicInteger served = new AtomicInteger();
     List<Integer> servedBeforeTurns = new ArrayList<>();
@@ -254,8 +256,8 @@ class ReceiveQueueTest {
     for (int i = 0; i < 200; i++) {
       queue.execute(
           () -> {
-            clock.advance(workMillis + 4, MILLISECONDS);
-            pausedNanos += MILLISECONDS.toNanos(4);
+            clock.advance(workMillis + pauseMillis, MILLISECONDS);
+            pausedNanos += MILLISECONDS.toNanos(pauseMillis);
             served.incrementAndGet();
             if (!isTurnDue.getAndSet(true)) {
               thread.execute(turn);
