@@ -232,6 +232,11 @@ class ReceiveQueueTest {
   }
 
   @Test
+  void aFullSliceStillGetsTwoMillisecondsOfCpuTime() {
+    assertThat(servedBeforeTurns(lane.busy::add, 0.5, 80, 50)).startsWith(4, 8, 12);
+  }
+
+  @Test
   void batchesOfTheClientPortAlsoShortenASlice() {
     Relay relay = new Relay(null, lane, List.of());
     Relay.Link link = relay.new Link(new ClientLane(thread, BUDGET), Long.MAX_VALUE);
@@ -242,7 +247,7 @@ class ReceiveQueueTest {
 
   /** As under a CPU quota, each piece of work is followed by a pause. */
   private List<Integer> servedBeforeTurns(
-      Executor queue, int workMillis, int pauseMillis, int nodeMillis) {
+      Executor queue, double workMillis, int pauseMillis, int nodeMillis) {
     isHeld = false;
     AtomicInteger served = new AtomicInteger();
     List<Integer> servedBeforeTurns = new ArrayList<>();
@@ -256,7 +261,7 @@ class ReceiveQueueTest {
     for (int i = 0; i < 200; i++) {
       queue.execute(
           () -> {
-            clock.advance(workMillis + pauseMillis, MILLISECONDS);
+            clock.advance(Math.round(1000 * (workMillis + pauseMillis)), MICROSECONDS);
             pausedNanos += MILLISECONDS.toNanos(pauseMillis);
             served.incrementAndGet();
             if (!isTurnDue.getAndSet(true)) {
