@@ -2,6 +2,7 @@ package raftkv.net.inbound;
 
 import static java.util.concurrent.TimeUnit.MICROSECONDS;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -157,6 +158,30 @@ class ReceiveQueueTest {
 
     assertThat(first.waitsMillis).containsExactly(0L, 4L, 16L);
     assertThat(second.waitsMillis).containsExactly(8L, 12L);
+  }
+
+  @Test
+  void aCheapQuantumIsExtendedToAMillisecond() throws IOException {
+    Client cheap = new Client();
+    cheap.nanosPerByte = 100;
+    cheap.sendAndAwaitRead(2 * ReceiveQueue.QUANTUM_BYTES + 2_000);
+    new Client().sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES);
+
+    release();
+
+    assertThat(cheap.waitsMillis).containsExactly(0L, 0L, 0L, 1L, 9L);
+  }
+
+  @Test
+  void aCheapQuantumIsNotExtendedOnceTheLoopIsBehind() throws IOException {
+    Client cheap = new Client();
+    cheap.nanosPerByte = 1;
+    cheap.sendAndAwaitRead(2 * ReceiveQueue.QUANTUM_BYTES);
+    lane.holdWhile(() -> cheap.handledBytes > 0);
+
+    release();
+
+    assertThat(cheap.handledBytes).isEqualTo(ReceiveQueue.QUANTUM_BYTES);
   }
 
   @Test
@@ -323,6 +348,7 @@ class ReceiveQueueTest {
     final SocketChannel socket = SocketChannel.open(listener.getLocalAddress());
     final Channel channel = new NioSocketChannel(listener.accept());
     final List<Long> waitsMillis = new ArrayList<>();
+    long nanosPerByte = 1_000;
     int readBytes;
     int handledBytes;
     private int sentBytes;
@@ -365,7 +391,7 @@ class ReceiveQueueTest {
     public void channelRead(ChannelHandlerContext context, Object message) {
       ByteBuf bytes = (ByteBuf) message;
       waitsMillis.add((clock.nanoTime() - ConnectionLoop.arrivalNanos(channel)) / 1_000_000);
-      clock.advance(bytes.readableBytes(), MICROSECONDS);
+      clock.advance(bytes.readableBytes() * nanosPerByte, NANOSECONDS);
       while (bytes.isReadable() && bytes.readByte() == (byte) (handledBytes % 251)) {
         handledBytes++;
       }
