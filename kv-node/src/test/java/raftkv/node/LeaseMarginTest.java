@@ -3,6 +3,8 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
+import java.util.HashSet;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -82,6 +84,25 @@ class LeaseMarginTest {
   }
 
   /** The next leader may be of a release whose margin covers only 150 ms. */
+  @Test
+  void aRenewalThatRacesWithTheExpiryIsEitherKeptOrNotAcknowledged() {
+    KvNode leader = start(FormatLevel.NEWEST);
+    cluster.network.latencyNanos = 85 * MILLI;
+    millisUntilItEndsOn(leader);
+    Set<Boolean> outcomes = new HashSet<>();
+    for (long millis = TTL - 500; millis < TTL + 1_500; millis += 100) {
+      apply(new GrantLease(null, LEASE, TTL));
+      cluster.pass(millis);
+
+      Outcome<LeaseTime> renewal = cluster.await(renew(leader));
+
+      boolean isRenewed = renewal.isDone() && renewal.result().equals(new LeaseTime(TTL, TTL));
+      assertThat(millisUntilItEndsOn(leader) >= TTL).as("after %d ms", millis).isEqualTo(isRenewed);
+      outcomes.add(isRenewed);
+    }
+    assertThat(outcomes).containsOnly(true, false);
+  }
+
   @Test
   void belowLevel5ALateRenewalIsNotAcknowledgedButLogged() {
     KvNode leader = start(FormatLevel.LARGE_TXNS);
