@@ -131,6 +131,7 @@ def freeze(nodes: Iterable[Node], seconds: float) -> None:
 def leader_stalls(trial: Trial, holders: int = MANY_HOLDERS) -> bool:
     """Returns whether the cluster has kept all leases, and recovered within 5 s."""
     row = f"frozen leader, {holders:,} holders"
+    trial.record(f"{row}: election timeout before it, ms", trial.cluster.election_timeout_ms())
     crowd = trial.begin(holders, deadline=1)
     crowd.offer(trial.capacity / 10)
     crowd.wait_until(4)
