@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
@@ -33,12 +34,16 @@ final class AccessGuard implements GuardedMethods.Guard {
   /** How the API of each service words a refusal. */
   private final Map<String, Function<Refusal, StatusRuntimeException>> wordings;
 
+  private final BooleanSupplier isAuditing;
+
   AccessGuard(
       ApiServer.Node node,
       ApiServer.Shared shared,
       Map<String, Function<Refusal, StatusRuntimeException>> wordings,
       Authenticator authenticator,
-      RefusalLog log) {
+      RefusalLog log,
+      BooleanSupplier isAuditing) {
+    this.isAuditing = isAuditing;
     this.node = node;
     this.machine = node.machine();
     this.shared = shared;
@@ -100,7 +105,7 @@ final class AccessGuard implements GuardedMethods.Guard {
           };
     }
 
-    /** A member's poll must not wait for a quorum. */
+    /** The warm-up must not wait for the node, which starts after it. */
     private boolean mayRefuseWrongly() {
       return (hasToken || caller.user() != null)
           && !isInternal
@@ -161,7 +166,7 @@ final class AccessGuard implements GuardedMethods.Guard {
         return shared.errors().notPermitted(sentence);
       }
       Refusal denial = denial();
-      if (denial != null) {
+      if (denial != null && isAuditing.getAsBoolean()) {
         credentials.audit(denial);
       }
       return denial == null ? null : worded(denial);

@@ -1,5 +1,6 @@
 package raftkv.api;
 
+import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerBuilder;
@@ -45,6 +46,9 @@ public final class ApiServer {
   private final Shedding shedding;
 
   private final GuardedMethods methods;
+
+  /** Set after the warm-up, whose own anonymous calls do not belong in the audit log. */
+  private volatile boolean auditing;
 
   /**
    * What the services need from the node.
@@ -173,7 +177,7 @@ public final class ApiServer {
     List<GuardedMethods.Guard> guards =
         List.of(
             new ConnectionGuard(node.connections(), errors),
-            new AccessGuard(node, shared, wordings, services.authenticator(), log));
+            new AccessGuard(node, shared, wordings, services.authenticator(), log, () -> auditing));
     return new GuardedMethods(node, shared, log, guards, new OpenStreams(loop, wordings), all);
   }
 
@@ -203,13 +207,16 @@ public final class ApiServer {
   }
 
   /**
-   * Starts to listen.
+   * Starts to listen. Then the server calls itself once with each kind of call.
    *
+   * @param self opens a channel to this server
    * @throws IOException if the port cannot be used
    */
-  public void start() throws IOException {
-    loop.execute(services.data().activity()::start);
+  public void start(Supplier<ManagedChannel> self) throws IOException {
     server.start();
+    new WarmUp(self.get()).run();
+    auditing = true;
+    loop.execute(services.data().activity()::start);
     health.start();
   }
 

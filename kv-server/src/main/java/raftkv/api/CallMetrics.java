@@ -32,7 +32,7 @@ import raftkv.proto.raft.v1.RaftPeerGrpc;
  * Thread-safe.
  */
 public final class CallMetrics extends ServerStreamTracer.Factory {
-  /** Marks the members' polls. It is ignored on other calls, so none can hide. */
+  /** Marks the warm-up and the members' polls. It is ignored on other calls, so none can hide. */
   private static final Metadata.Key<String> INTERNAL =
       Metadata.Key.of("raftkv-internal", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -55,6 +55,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
   private final LongSupplier clock;
   private final Map<String, MethodCalls> methods = new ConcurrentHashMap<>();
+  private volatile boolean warmingUp;
 
   /**
    * Creates the counters.
@@ -66,7 +67,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
     this.callers = new CallerCounts(clock);
   }
 
-  /** A channel for polling a member's status. */
+  /** A channel for the warm-up, or for polling a member's status. */
   public static Channel uncounted(Channel channel) {
     Metadata headers = new Metadata();
     headers.put(INTERNAL, "1");
@@ -74,7 +75,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
         channel, MetadataUtils.newAttachHeadersInterceptor(headers));
   }
 
-  /** Whether a call claims to be a member's poll. Any client can claim that. */
+  /** Whether a call claims to be the warm-up or a member's poll. Any client can claim that. */
   static boolean isInternal(Metadata headers) {
     return headers.containsKey(INTERNAL);
   }
@@ -91,6 +92,11 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
   /** Lets the server of this builder count its calls. */
   public Supplier<ServerBuilder<?>> counting(Supplier<ServerBuilder<?>> builder) {
     return () -> builder.get().addStreamTracerFactory(this);
+  }
+
+  /** Sets whether the node is calling itself to warm up. */
+  public void setWarmingUp(boolean isWarmingUp) {
+    warmingUp = isWarmingUp;
   }
 
   public long nowNanos() {
@@ -160,7 +166,7 @@ public final class CallMetrics extends ServerStreamTracer.Factory {
 
   @Override
   public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    if (isInternal(headers) && method.equals(STATUS)) {
+    if (isInternal(headers) && (warmingUp || method.equals(STATUS))) {
       return new ServerStreamTracer() {};
     }
     return method.startsWith(RaftPeerGrpc.SERVICE_NAME + "/")

@@ -120,6 +120,7 @@ public final class NettyLoop implements AutoCloseable {
   private final InboundControl inbound;
   private final List<ClientInterceptor> interceptors = new CopyOnWriteArrayList<>();
   private volatile @Nullable ServerChannel portListener;
+  private volatile boolean isWarmingUp;
   private volatile @Nullable HttpServer http;
   private volatile @Nullable MultiThreadIoEventLoopGroup ioGroup;
   private final @Nullable NodeTls tls;
@@ -190,9 +191,23 @@ public final class NettyLoop implements AutoCloseable {
             address,
             () -> {
               ServerChannel listener = listener(http, lane::newLoop);
+              if (isWarmingUp) {
+                listener.pipeline().addFirst(new EarlyConnections());
+              }
               portListener = listener;
               return listener;
             });
+  }
+
+  /** Makes other machines wait until {@link #endWarmUp}. Called before the server starts. */
+  public void beginWarmUp() {
+    isWarmingUp = true;
+  }
+
+  /** Serves the connections that have waited. Called after the server has started. */
+  public void endWarmUp() {
+    isWarmingUp = false;
+    Check.present(portListener, "--port is open").pipeline().remove(EarlyConnections.class);
   }
 
   /** The number of the client port's I/O threads. The other cores are for the loop and workers. */
@@ -389,6 +404,15 @@ public final class NettyLoop implements AutoCloseable {
     return tls != null && tls.namesOperators();
   }
 
+  /**
+   * A channel to a node's own port, whose address need not be in its certificate. A supplier for
+   * the same reason as {@link #server}.
+   */
+  public Supplier<ManagedChannel> channelTo(NodeId node, NodeAddress address) {
+    return () ->
+        dialer(address, ChannelLimits.DEFAULT, tls == null ? null : tls.to(node, null)).build();
+  }
+
   /** Whether to dial with TLS, for each attempt in turn: both ways while TLS is optional. */
   public List<Boolean> tlsModes() {
     return tls != null && tls.isOptional() ? List.of(true, false) : List.of(tls != null);
@@ -408,19 +432,25 @@ public final class NettyLoop implements AutoCloseable {
       boolean secured,
       Consumer<NettyChannelBuilder> gates) {
     SslContext context = tls == null || !secured ? null : tls.to(node, address.host());
+    NettyChannelBuilder builder = dialer(address, limits, context);
+    gates.accept(builder);
+    return builder.build();
+  }
+
+  private NettyChannelBuilder dialer(
+      NodeAddress address, ChannelLimits limits, @Nullable SslContext context) {
     NettyChannelBuilder builder = NodeResolver.channelTo(address, NettyChannelBuilder::forTarget);
-    gates.accept(builder.intercept(interceptors));
     return (context == null ? builder.usePlaintext() : builder.sslContext(context))
         .eventLoopGroup(group)
         .channelFactory(this::outgoing, InetSocketAddress.class)
         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) (limits.connectNanos() / 1_000_000))
         .withOption(ChannelOption.TCP_NODELAY, true)
         .directExecutor()
+        .intercept(interceptors)
         .disableRetry()
         .disableServiceConfigLookUp()
         .maxInboundMessageSize(limits.messageBytes())
-        .maxInboundMetadataSize(METADATA_BYTES)
-        .build();
+        .maxInboundMetadataSize(METADATA_BYTES);
   }
 
   /** Ends the threads, without Netty's quiet period. */

@@ -90,7 +90,7 @@ final class NodeTls implements AutoCloseable {
   private record Used(
       NodeCertificate own, SslContext incoming, ConcurrentHashMap<Target, SslContext> outgoing) {}
 
-  private record Target(@Nullable NodeId member, String host) {}
+  private record Target(@Nullable NodeId member, @Nullable String host) {}
 
   private Used used(NodeCertificate own) {
     return new Used(
@@ -139,7 +139,7 @@ final class NodeTls implements AutoCloseable {
   }
 
   /** For a connection to a node, which is checked as in {@link NodeCertificate#node}. */
-  SslContext to(@Nullable NodeId member, String host) {
+  SslContext to(@Nullable NodeId member, @Nullable String host) {
     Used now = used;
     if (now.outgoing().size() >= MAX_OUTGOING_CONTEXTS) {
       now.outgoing().clear();

@@ -13,7 +13,9 @@ import java.util.function.Supplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.address.NodeAddress;
 import raftkv.api.ApiServer;
+import raftkv.api.CallMetrics;
 import raftkv.api.ClientPort;
 import raftkv.api.Endpoints;
 import raftkv.api.GuardedMethods;
@@ -331,9 +333,15 @@ final class NodeHost implements Platform.Host {
   void listen() {
     ClientLimit.start(
         this, config.peers().size(), startup.directory().values(), startup.monitoring());
-    startup.monitoring().calls.register(api());
+    CallMetrics calls = startup.monitoring().calls;
+    calls.register(api());
+    calls.setWarmingUp(true);
+    netty.beginWarmUp();
     try {
-      api().start();
+      String host = NodeAddress.isWildcard(config.listen()) ? Addresses.LOOPBACK : config.listen();
+      api().start(netty.channelTo(config.self(), new NodeAddress(host, config.port())));
+      calls.setWarmingUp(false);
+      netty.endWarmUp();
       listens = true;
     } catch (IOException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();

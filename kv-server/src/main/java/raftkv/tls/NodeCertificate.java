@@ -61,8 +61,9 @@ public record NodeCertificate(
    * Accepts only the node that was dialed: by its URI at any address, or by its host name.
    *
    * @param expected null for any node
+   * @param host null to skip the host name check
    */
-  public IdentityCheck node(@Nullable NodeId expected, String host) {
+  public IdentityCheck node(@Nullable NodeId expected, @Nullable String host) {
     return new IdentityCheck(
         new TrustedCas(authorities),
         presented ->
@@ -93,9 +94,9 @@ public record NodeCertificate(
     return who.role() == Identity.Role.NODE ? null : who + " responded where a node was expected";
   }
 
-  private static @Nullable String hostRefusal(X509Certificate presented, String host) {
+  private static @Nullable String hostRefusal(X509Certificate presented, @Nullable String host) {
     HostNames hosts = HostNames.of(presented);
-    return hosts.covers(host)
+    return host == null || hosts.covers(host)
         ? null
         : "the certificate is valid for " + hosts + ", but not for " + host;
   }

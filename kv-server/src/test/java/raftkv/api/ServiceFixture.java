@@ -147,7 +147,7 @@ final class ServiceFixture implements AutoCloseable {
 
   /** Serves a test's own handlers behind the {@link AccessGuard}, which the others run without. */
   ManagedChannel serveWithAccessGuard(ServerServiceDefinition service) {
-    AccessGuard guard = new AccessGuard(node, shared, wordings, authenticator, log);
+    AccessGuard guard = new AccessGuard(node, shared, wordings, authenticator, log, () -> false);
     return serve(List.of(guard), List.of(service));
   }
 

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.address.NodeAddress;
-import raftkv.net.ChannelLimits;
 import raftkv.net.NettyLoop;
 import raftkv.net.TestPorts;
 import raftkv.ports.SnapshotAnswer;
@@ -57,13 +56,7 @@ class BadSnapshotTest {
     two = new TestLink(TestLink.settings(2, 22, Map.of(1, TestPorts.next())), port, RED).start();
     two.onSnapshot = answer -> answer.accept(new SnapshotAnswer.Take(new NotingSink()));
     netty = new NettyLoop("kv-test-net");
-    channel =
-        netty.channel(
-            new NodeId(1),
-            new NodeAddress("127.0.0.1", port),
-            ChannelLimits.DEFAULT,
-            false,
-            builder -> {});
+    channel = netty.channelTo(new NodeId(1), new NodeAddress("127.0.0.1", port)).get();
     call = channel.newCall(PeerMethods.INSTALL_SNAPSHOT, CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {

@@ -23,7 +23,6 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.address.NodeAddress;
-import raftkv.net.ChannelLimits;
 import raftkv.net.NettyLoop;
 import raftkv.raft.NodeId;
 import raftkv.tls.CallerRules;
@@ -166,12 +165,7 @@ class LostTrustTest {
     /** Opens a stream on a new connection, which resumes an earlier TLS session if it can. */
     Iterator<?> streamFrom(Node other) {
       ManagedChannel channel =
-          netty.channel(
-              other.id,
-              new NodeAddress("127.0.0.1", other.server.getPort()),
-              ChannelLimits.DEFAULT,
-              true,
-              builder -> {});
+          netty.channelTo(other.id, new NodeAddress("127.0.0.1", other.server.getPort())).get();
       channels.add(channel);
       Iterator<?> stream =
           HealthGrpc.newBlockingStub(channel)

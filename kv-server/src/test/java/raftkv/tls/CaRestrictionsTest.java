@@ -193,7 +193,7 @@ final class CaRestrictionsTest {
   }
 
   private static String asServer(NodeCertificate holder) {
-    return verdict(holder.node(null, "kv1"), holder, true);
+    return verdict(holder.node(null, null), holder, true);
   }
 
   private static String asClient(NodeCertificate holder) {

@@ -72,7 +72,7 @@ class CallMetricsTest {
   }
 
   @Test
-  void pipelinedCallsCountOneByOne() throws Exception {
+  void pipelinedCallsCountOneByOneAndTheWarmUpDoesNot() throws Exception {
     assertThat(metrics())
         .filteredOn(line -> line.startsWith("grpc_server_"))
         .isNotEmpty()
