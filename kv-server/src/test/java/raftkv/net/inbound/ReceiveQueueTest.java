@@ -52,10 +52,18 @@ class ReceiveQueueTest {
   @BeforeEach
   void open() throws IOException {
     thread = new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
-    lane = new ClientLane(thread, BUDGET, () -> clock.nanoTime() - pausedNanos);
-    lane.holdWhile(() -> isHeld);
+    lane = newLane();
+    for (int i = 0; i < ClientLane.QUANTUM_BYTES / ClientLane.QUANTUM_STEP_BYTES; i++) {
+      lane.growQuantum();
+    }
     listener = ServerSocketChannel.open();
     listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+  }
+
+  private ClientLane newLane() {
+    ClientLane created = new ClientLane(thread, BUDGET, () -> clock.nanoTime() - pausedNanos);
+    created.holdWhile(() -> isHeld);
+    return created;
   }
 
   @AfterEach
@@ -151,8 +159,8 @@ class ReceiveQueueTest {
   void busyConnectionsAlternateByWholeQuantaHoweverSlowTheyAre() throws IOException {
     Client first = new Client();
     Client second = new Client();
-    first.sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES + 2_000);
-    second.sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES);
+    first.sendAndAwaitRead(ClientLane.QUANTUM_BYTES + 2_000);
+    second.sendAndAwaitRead(ClientLane.QUANTUM_BYTES);
 
     release();
 
@@ -161,11 +169,30 @@ class ReceiveQueueTest {
   }
 
   @Test
+  void theFirstQuantaOfAProcessAreSmallAndGrowToTheFullSize() throws IOException {
+    lane = newLane();
+    Client client = new Client();
+    client.nanosPerByte = 10_000;
+    client.sendAndAwaitRead(READ_BYTES);
+
+    release();
+
+    // 512, 1,024 and 1,536 bytes, and then the rest.
+    assertThat(client.waitsMillis).containsExactly(0L, 5L, 15L, 30L);
+    for (int i = 0; i < 20; i++) {
+      isHeld = true;
+      client.sendAndAwaitRead(BUDGET / 4);
+      release();
+    }
+    assertThat(lane.quantumBytes()).isEqualTo(ClientLane.QUANTUM_BYTES);
+  }
+
+  @Test
   void aCheapQuantumIsExtendedToAMillisecond() throws IOException {
     Client cheap = new Client();
     cheap.nanosPerByte = 100;
-    cheap.sendAndAwaitRead(2 * ReceiveQueue.QUANTUM_BYTES + 2_000);
-    new Client().sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES);
+    cheap.sendAndAwaitRead(2 * ClientLane.QUANTUM_BYTES + 2_000);
+    new Client().sendAndAwaitRead(ClientLane.QUANTUM_BYTES);
 
     release();
 
@@ -176,12 +203,12 @@ class ReceiveQueueTest {
   void aCheapQuantumIsNotExtendedOnceTheLoopIsBehind() throws IOException {
     Client cheap = new Client();
     cheap.nanosPerByte = 1;
-    cheap.sendAndAwaitRead(2 * ReceiveQueue.QUANTUM_BYTES);
+    cheap.sendAndAwaitRead(2 * ClientLane.QUANTUM_BYTES);
     lane.holdWhile(() -> cheap.handledBytes > 0);
 
     release();
 
-    assertThat(cheap.handledBytes).isEqualTo(ReceiveQueue.QUANTUM_BYTES);
+    assertThat(cheap.handledBytes).isEqualTo(ClientLane.QUANTUM_BYTES);
   }
 
   @Test
@@ -189,7 +216,7 @@ class ReceiveQueueTest {
     List<Client> busy = List.of(new Client(), new Client());
     for (Client client : busy) {
       client.sendAndAwaitRead(1);
-      client.sendAndAwaitRead(ReceiveQueue.QUANTUM_BYTES);
+      client.sendAndAwaitRead(ClientLane.QUANTUM_BYTES);
     }
     Client quiet = new Client();
     quiet.sendAndAwaitRead(1);
