@@ -142,7 +142,7 @@ public final class Relay {
       Runnable all =
           () -> {
             runAll(tasks);
-            lane.countBatch();
+            lane.recordBatch();
             pendingSince.remove();
             if (pendingBytes.getAndAdd(-bytes) > MAX_LATE_BYTES) {
               resume.run();

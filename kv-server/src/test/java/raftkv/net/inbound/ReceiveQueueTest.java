@@ -276,9 +276,8 @@ class ReceiveQueueTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"2, 0, 5", "2, 80, 2", "5, 4, 2", "20, 80, 2", "50, 4, 1"})
-  void aLongTurnEarnsOnlyTwoBatchesOrTenMilliseconds(
-      int batchMillis, int pauseMillis, int batches) {
+  @CsvSource({"2, 0, 5", "2, 80, 1", "5, 4, 2", "20, 80, 1", "50, 4, 1"})
+  void aLongTurnEarnsOnlyOneBatchOrTenMilliseconds(int batchMillis, int pauseMillis, int batches) {
     assertThat(servedBeforeTurns(lane.busy::add, batchMillis, pauseMillis, 50))
         .startsWith(1, 1 + batches, 1 + 2 * batches);
   }
@@ -294,7 +293,7 @@ class ReceiveQueueTest {
     Relay.Link link = relay.new Link(new ClientLane(thread, BUDGET), Long.MAX_VALUE);
     Executor asFullBatch = work -> link.toLoop(work, 1 << 20);
 
-    assertThat(servedBeforeTurns(asFullBatch, 5, 4, 50)).startsWith(1, 3, 5);
+    assertThat(servedBeforeTurns(asFullBatch, 5, 80, 50)).startsWith(1, 2, 3);
   }
 
   /** As under a CPU quota, each piece of work is followed by a pause. */
