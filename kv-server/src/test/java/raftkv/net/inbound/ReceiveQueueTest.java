@@ -53,7 +53,7 @@ class ReceiveQueueTest {
   void open() throws IOException {
     thread = new ManualIoEventLoop(null, Thread.currentThread(), NioIoHandler.newFactory(), clock);
     lane = newLane();
-    for (int i = 0; i < ClientLane.QUANTUM_BYTES / ClientLane.QUANTUM_STEP_BYTES; i++) {
+    for (int i = 0; i < 16; i++) {
       lane.growQuantum();
     }
     listener = ServerSocketChannel.open();
@@ -177,8 +177,8 @@ class ReceiveQueueTest {
 
     release();
 
-    // 512, 1,024 and 1,536 bytes, and then the rest.
-    assertThat(client.waitsMillis).containsExactly(0L, 5L, 15L, 30L);
+    // 512, 614, 736, 883 and 1,059 bytes, and then the rest.
+    assertThat(client.waitsMillis).containsExactly(0L, 5L, 11L, 18L, 27L, 38L);
     for (int i = 0; i < 20; i++) {
       isHeld = true;
       client.sendAndAwaitRead(BUDGET / 4);
