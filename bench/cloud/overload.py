@@ -28,6 +28,7 @@ HERD_SECONDS = 90
 # For the renewals that a freeze has held up, and for Go's client, which checks its leases once a second.
 THAW_SECONDS = 2
 STARVED, STARVED_SECONDS = 0.35, 15
+BURST_QUOTA, BURST_SECONDS = 0.15, 2
 
 
 class Trial:
@@ -211,6 +212,21 @@ def starved_leader(trial: Trial) -> None:
     trial.record("starved leader: elections", cluster.term() - term, 0)
 
 
+def first_burst(trial: Trial) -> None:
+    """The same load is the first that the nodes see. 1.6.0 had an election in 1 of 20 starts, so there is no limit."""
+    cluster = trial.cluster
+    nodes, term = (cluster.leader(), cluster.follower()), cluster.term()
+    trial.limit(BURST_QUOTA)
+    with ThreadPoolExecutor(4) as pool:
+        loads = [pool.submit(node.load, kind, BURST_SECONDS, rate=200) for kind in ("put", "get") for node in nodes]
+        time.sleep(BURST_SECONDS + 1)
+        trial.relax()
+        trial.record("first burst: p99, s", max(load.result().p99_ms for load in loads) / 1000)
+    logs = (log.read_text() for log in trial.session.logs.glob(f"{cluster.name}-?.log"))
+    trial.record("first burst: heartbeat timeouts", sum(log.count("heartbeat timeout") for log in logs))
+    trial.record("first burst: elections", cluster.term() - term)
+
+
 def tls_herd(trial: Trial) -> None:
     trial.saturate(4, 0)
     crowd = trial.begin(HOLDERS, deadline=5)
@@ -289,7 +305,7 @@ def overload(session: Session) -> None:
     on_warm_clusters(session)
     if session.chosen(["holders"]):
         raise_holders(session)
-    herds = {"HTTP herd": http_herd, "TLS herd": tls_herd, "starved leader": starved_leader}
+    herds = {"HTTP herd": http_herd, "TLS herd": tls_herd, "starved leader": starved_leader, "first burst": first_burst}
     for row in session.chosen(herds):
         for system in session.in_turns(session.systems):
             with new_trial(session, system, tls=row == "TLS herd") as trial:
