@@ -283,6 +283,14 @@ class ReceiveQueueTest {
   }
 
   @Test
+  void aBatchDoesNotShortenLaterSlices() {
+    lane.busy.add(() -> {});
+    release();
+
+    assertThat(servedBeforeTurns(lane, 1, 4, 30)).startsWith(2, 32, 62);
+  }
+
+  @Test
   void aFullSliceStillGetsTwoMillisecondsOfCpuTime() {
     assertThat(servedBeforeTurns(lane.busy::add, 0.5, 80, 50)).startsWith(4, 8, 12);
   }
