@@ -28,6 +28,9 @@ public final class MemoryPlan {
   /** What a lease is charged: its record on every node, and its timer on the leader. */
   public static final int LEASE_BYTES = 384;
 
+  /** What the JVM and the libraries take of any heap. An idle node has 13 MiB of live objects. */
+  private static final long RUNTIME_BYTES = 16L << 20;
+
   private MemoryPlan() {}
 
   /** The size of keys, small values and leases above which the store is full. */
@@ -83,9 +86,20 @@ public final class MemoryPlan {
     return heapBytes / 4 * 3;
   }
 
-  /** What a running snapshot may keep alive however large the state is. */
+  /** What a running snapshot may keep alive beside a large state. */
   public static long minSnapshotBacklog(long heapBytes) {
     return heapBytes / 16;
+  }
+
+  /**
+   * The replaced entries that a running checkpoint may keep alive. In a heap below 256 MiB, a full
+   * store, the caches and the JVM leave less than {@link #minSnapshotBacklog}.
+   */
+  public static long checkpointBacklog(long heapBytes, long stateBytes) {
+    long caches = heapBytes / 32 * 3;
+    long left = heapBytes - stateBytes - caches - RUNTIME_BYTES;
+    long least = Math.max(heapBytes / 64, Math.min(left, minSnapshotBacklog(heapBytes)));
+    return Math.max(stateWhileSnapshotting(heapBytes) - stateBytes, least);
   }
 
   /** The log below level 3, which is held in memory. */

@@ -134,17 +134,17 @@ final class LongLogTest {
 
   @Test
   void holdsWritesWhileACapturePinsTooMuchHeap() {
-    // Each write has 4 KB in the log, and allocates 24 KB. A capture may pin 40 KB.
-    form(SnapshotPolicy.DEFAULT.withinHeap(16 * 40_000), 0);
+    // Each write has 4 KB in the log, and allocates 24 KB. A capture may pin 10 KB.
+    form(SnapshotPolicy.DEFAULT.withinHeap(64 * 10_000), 0);
     for (int i = 0; i < 23; i++) {
       cluster.await(leader.submit(emptyValuesUnder(i + "/")));
     }
     leader.snapshotNanos = 1_000 * MILLI;
     leader.snapshot(5_000);
     cluster.pass(100);
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 2; i++) {
       assertThat(cluster.await(leader.submit(emptyValuesUnder(i + "/"))).refusal()).isNull();
-      assertThat(leader.probe.snapshotIndex() > 0).as("write %d waited", i).isEqualTo(i == 2);
+      assertThat(leader.probe.snapshotIndex() > 0).as("write %d waited", i).isEqualTo(i == 1);
     }
   }
 

@@ -128,8 +128,6 @@ public record SnapshotPolicy(
 
   /** The heap for replaced entries that a capture still refers to. */
   public long captureBytes(long stateBytes) {
-    return Math.max(
-        MemoryPlan.stateWhileSnapshotting(heapBytes) - stateBytes,
-        MemoryPlan.minSnapshotBacklog(heapBytes));
+    return MemoryPlan.checkpointBacklog(heapBytes, stateBytes);
   }
 }
