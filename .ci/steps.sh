@@ -26,17 +26,37 @@ begin_jobs() {
   CI_TREE=$(tree_hash)
   export CI_TREE
   earlier_results=$(wc -l <"$results")
+  wanted=
   echo "tree $CI_TREE; each job writes to $jobs/JOB.log"
   trap summarize EXIT
   trap 'exit 130' INT TERM HUP
 }
 
-run_jobs() { make -f .ci/jobs.mk --keep-going --jobs --output-sync "$@"; }
+run_jobs() {
+  # With echo as its shell, Make only lists the jobs.
+  # shellcheck disable=SC2016 # Make expands it
+  wanted+=$(make -f .ci/jobs.mk SHELL=echo '.SHELLFLAGS=job: $@' "$@" | awk '$1 == "job:" {printf " %s", $2}')
+  make -f .ci/jobs.mk --keep-going --jobs --output-sync "$@"
+}
 
+# Prints a line for every job that was asked for, also if it passed in an earlier run or has not run.
 summarize() {
-  local status=$?
-  printf '\n%-28s %-7s %7s %7s\n' job outcome "wall, s" "CPU, s"
-  awk -v from="$earlier_results" 'NR > from {printf "%-28s %-7s %7d %7d\n", $2, $3, $4, $5}' "$results"
+  local status=$? table
+  table=$(awk -v wanted="$wanted" -v tree="$CI_TREE" -v from="$earlier_results" -v resume="$CI_RESUME" '
+    function row(name, outcome, wall, cpu) { return sprintf("%-28s %-8s %7s %7s", name, outcome, wall, cpu) }
+    NR > from { rows[$2] = row($2, $1 == tree || $3 != "passed" ? $3 : "EDITED", $4, $5) }
+    NR <= from && resume == "yes" && $1 == tree { rows[$2] = row($2, $3, $4, $5) "  in an earlier run" }
+    END {
+      print row("job", "outcome", "wall, s", "CPU, s")
+      count = split(wanted, names)
+      for (i = 1; i <= count; i++) if (!seen[names[i]]++) print names[i] in rows ? rows[names[i]] : row(names[i], "not run")
+    }' "$results")
+  printf '\n%s\n' "$table"
+  if [[ $table = *EDITED* ]]; then
+    echo "The tree changed while jobs ran, so their results do not count for a release. These files differ now:"
+    git diff-tree -r --name-only "$CI_TREE" "$(tree_hash)"
+    [ "$CI_RESUME" = no ] || status=1
+  fi
   if [ $status = 0 ]; then echo "== all green after $SECONDS s"; else echo "== FAILED after $SECONDS s"; fi
   exit $status
 }
