@@ -5,7 +5,8 @@ WORKDIR /src
 # Maven's repository is a build cache, not a layer, so a changed pom downloads only the new dependencies.
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 \
-    mvn -B -Dmaven.test.skip -Dmanual.skip -Djdeb.skip -Darchive.format=dir -Pdist -pl dist -am package
+    mvn -B -T 2 -Dmaven.test.skip -Dmaven.source.skip -Dmaven.javadoc.skip -Dmanual.skip -Djdeb.skip \
+        -Darchive.format=dir -Pdist -pl dist -am package
 
 FROM debian:12-slim
 RUN groupadd --gid 10001 kv \
