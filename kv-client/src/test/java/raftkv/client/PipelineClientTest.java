@@ -167,6 +167,10 @@ class PipelineClientTest {
     put(0).join();
     Refusal stopping = Refusal.of(Code.UNAVAILABLE, "NOT_READY", "NOT_APPLIED");
     fixture.cluster().lead(2, 2);
+    // The stream ends with the last put, because a put that begins later may open a new one.
+    for (int i = 0; i < 19; i++) {
+      node(1).next(Treatment.swallow());
+    }
     node(1)
         .next(
             Treatment.then(() -> node(1).endPipelines(stopping.exception()), Treatment.swallow()));
