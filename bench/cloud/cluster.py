@@ -298,8 +298,11 @@ class Cluster:
         self.wire.ask("downlink", node.id, mbit, 200)
 
     def compact(self) -> None:
+        """Waits until the leader has finished. etcd can take half a minute, and would slow down the next load."""
         leader = self.leader()
-        leader.post("/v3/kv/compaction", {"revision": leader.status()["header"]["revision"]})
+        request = {"revision": leader.status()["header"]["revision"], "physical": True}
+        if not leader.post("/v3/kv/compaction", request, timeout=120):
+            raise RuntimeError("the compaction failed")
 
     def drop_history(self) -> None:
         """Otherwise backups and snapshots would contain the overwritten values."""
