@@ -23,7 +23,7 @@
 # KV_JAVA_OPTS, KV_ELECTION_TIMEOUT_MIN_MS, KV_ELECTION_TIMEOUT_MAX_MS and KV_HEARTBEAT_MS.
 
 x-node: &node
-  # Every node has a build section, so that Compose never pulls the image from a registry. It is built once.
+  # Every node has a build section, so that Compose builds the image if it cannot pull it. It is built once.
   build: .
   image: raftkv
   # Restart after a crash or a reboot, but not after `docker stop` or `docker kill`.
