@@ -180,6 +180,8 @@ class PipelineClientTest {
     assertThat(fixture.cluster().store().applied()).hasSize(21).doesNotHaveDuplicates();
     assertThat(node(1).pipelinesOpened()).isEqualTo(1);
     assertThat(node(2).received()).isNotEmpty();
+    // A client that missed the end would also move on, but only after a delay.
+    assertThat(fixture.trace().toString()).contains("NOT_READY");
   }
 
   @Test
