@@ -80,16 +80,32 @@ class RecoveryRun {
     return baselines;
   }
 
-  /** Overwrites the lasting keys until the history holds nothing else, and checkpoints twice. */
+  /**
+   * Overwrites the lasting keys until the history holds nothing else. Only then does it checkpoint
+   * twice, because a node keeps two checkpoints, and every file that either refers to.
+   */
   private void settle() {
-    for (int round = 0; round < 2; round++) {
-      for (int pass = 0; pass < 5; pass++) {
-        eventually("the lasting keys are written")
-            .atMost(SmallCluster.RECOVERY)
-            .until(() -> small.write(i -> "keep/" + i, 500, 8 << 10) == null);
-      }
-      small.cluster.nodes().forEach(small::checkpoint);
+    for (int pass = 0; pass < 10; pass++) {
+      writeLasting(500);
     }
+    checkpointAll();
+    // Without a new entry, a node has no new checkpoint to take.
+    writeLasting(1);
+    checkpointAll();
+  }
+
+  private void checkpointAll() {
+    for (NodeProcess node : small.cluster.nodes()) {
+      // The read waits until the node has applied every write.
+      small.assertHoldsExactlyWhatWasWritten(node);
+      small.checkpoint(node);
+    }
+  }
+
+  private void writeLasting(int count) {
+    eventually("the lasting keys are written")
+        .atMost(SmallCluster.RECOVERY)
+        .until(() -> small.write(i -> "keep/" + i, count, 8 << 10) == null);
   }
 
   private void fillAndDelete(int valueBytes) {
