@@ -41,7 +41,7 @@
     <protoc.version>4.32.1</protoc.version>
     <!-- The newest generator that the registry serves; it lags behind the runtime. -->
     <protoc-gen-grpc.version>1.83.1</protoc-gen-grpc.version>
-    <guava.version>33.6.0-jre</guava.version>
+    <guava.version>33.8.0-jre</guava.version>
     <jspecify.version>1.0.1</jspecify.version>
     <log4j.version>2.26.1</log4j.version>
     <jline.version>4.6.0</jline.version>
