@@ -42,6 +42,8 @@
     <!-- The newest generator that the registry serves; it lags behind the runtime. -->
     <protoc-gen-grpc.version>1.83.1</protoc-gen-grpc.version>
     <guava.version>33.8.0-jre</guava.version>
+    <!-- Guava needs a newer one than gRPC brings. -->
+    <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
     <jspecify.version>1.0.1</jspecify.version>
     <log4j.version>2.26.1</log4j.version>
     <jline.version>4.6.0</jline.version>
@@ -140,6 +142,11 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.errorprone</groupId>
+        <artifactId>error_prone_annotations</artifactId>
+        <version>${errorprone-annotations.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>
