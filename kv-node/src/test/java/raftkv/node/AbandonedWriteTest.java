@@ -63,8 +63,7 @@ final class AbandonedWriteTest extends ValueCluster {
 
   @Test
   void whileItWaitsForAForwardingSlot() {
-    hangDisksBehind(
-        Transport.MAX_FORWARDS_BELOW_LEVEL_5, second, TxnStep.Store.of(key("k"), KvValue.text("")));
+    hangDisksBehind(Transport.MAX_FORWARDS, second, TxnStep.Store.of(key("k"), KvValue.text("")));
     var old = sendAbandonable(second, PUT_OWNER);
     pass(10);
 

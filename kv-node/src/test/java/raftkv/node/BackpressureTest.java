@@ -7,14 +7,19 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest.Routing;
-import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.Written;
-import raftkv.state.model.RequestIdentity;
+import raftkv.raft.Bytes;
+import raftkv.state.model.Compact;
+import raftkv.state.model.KeyRange;
+import raftkv.state.model.Txn;
+import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnStep;
 
-/** Writes that reach a leader whose snapshot is overdue (ADR 53). */
+/** Writes that reach a leader whose checkpoint keeps too many replaced entries alive (ADR 53). */
 class BackpressureTest {
   /** A sixteenth of it may be held. */
   private static final long HEAP_BYTES = 1_600_000;
@@ -31,21 +36,10 @@ class BackpressureTest {
   }
 
   private void fallBehind(long heapBytes) {
-    SnapshotPolicy policy =
-        new SnapshotPolicy(
-            1_000,
-            1_000,
-            2_000,
-            1 << 30,
-            heapBytes,
-            8,
-            500_000_000,
-            100_000_000,
-            new SnapshotPolicy.Checkpoints(1_000, 2));
-    cluster = SnapshotFixture.formed(214, policy, 128 << 10);
+    cluster = SnapshotFixture.halfFull(214, heapBytes);
     leader = cluster.leaderNow();
-    leader.rejectSnapshots();
-    cluster.await(leader.write("k=" + "x".repeat(2_000)));
+    SnapshotFixture.hangInCheckpoint(cluster, leader);
+    assertThat(SnapshotFixture.overwriteUntilRefused(cluster)).isEqualTo(OVERLOADED);
   }
 
   @Test
@@ -56,42 +50,28 @@ class BackpressureTest {
     cluster.pass(500);
     assertThat(answers).noneMatch(Answer::isThere);
 
-    leader.acceptSnapshots();
+    leader.unhang(Job.SNAPSHOT);
 
     assertThat(cluster.await(forwarded)).matches(Outcome::isDone);
-    assertThat(answers).allMatch(answer -> answer.get().isDone());
+    assertThat(answers).allMatch(answer -> cluster.await(answer).isDone());
+    SnapshotFixture.awaitEqual(cluster);
     assertThat(leader.commands()).containsSequence(commands).endsWith("k=last");
   }
 
   @Test
-  void valuesThatOnlyASnapshotInProgressHoldsStillCount() {
-    FixedCluster large =
-        SnapshotFixture.formed(
-            215,
-            new SnapshotPolicy(
-                900_000,
-                900_000,
-                2_000_000,
-                1 << 30,
-                4_000_000,
-                1,
-                500_000_000,
-                100_000_000,
-                new SnapshotPolicy.Checkpoints(900_000, 2)),
-            512 << 10);
-    KvNode node = large.leaderNow();
-    node.snapshotNanos = 1_000_000_000;
-    for (int i = 0; i < 8; i++) {
-      large.await(node.write("k" + i + "=" + "x".repeat(100_000)));
-    }
-    for (int i = 0; i < 8; i++) {
-      large.await(node.write("k" + i + "=", false, Routing.ANY, 5_000));
-    }
-    large.await(node.write("new=" + "x".repeat(150_000)));
-    large.await(node.write("new=" + "x".repeat(300_000)));
-    assertThat(node.probe.taken).isZero();
+  void keysThatOnlyACheckpointInProgressHoldsStillCount() {
+    FixedCluster other = SnapshotFixture.halfFull(215, HEAP_BYTES);
+    KvNode node = other.leaderNow();
+    SnapshotFixture.hangInCheckpoint(other, node);
+    TxnStep deleteAll = new TxnStep.Remove(KeyRange.prefix(Bytes.EMPTY), false);
+    other.await(
+        node.submit(new Txn(null, new TxnBranches(List.of(), List.of(deleteAll), List.of()))));
+    other.await(node.write("k=1"));
+    other.await(node.submit(new Compact(null, node.machine.appliedIndex())));
+    other.await("the heap shrinks", () -> node.machine.heapBytes() < HEAP_BYTES / 8);
 
-    assertThat(large.await(node.write("late=1", true, Routing.ANY, 100))).isEqualTo(OVERLOADED);
+    assertThat(SnapshotFixture.overwriteUntilRefused(other)).isEqualTo(OVERLOADED);
+    assertThat(node.machine.heapBytes()).isLessThan(HEAP_BYTES / 3);
   }
 
   @Test
@@ -103,7 +83,7 @@ class BackpressureTest {
     Answer<Outcome<Written>> next = leader.write("next=" + large);
     cluster.pass(1);
 
-    leader.acceptSnapshots();
+    leader.unhang(Job.SNAPSHOT);
 
     assertThat(cluster.await(patient)).matches(Outcome::isDone);
     assertThat(cluster.await(next)).matches(Outcome::isDone);
@@ -112,11 +92,7 @@ class BackpressureTest {
 
   @Test
   void largeWritesAboveTheLimitAreRejectedWhileSmallOnesStillWait() {
-    String half =
-        "k="
-            + "x"
-                .repeat(
-                    50_000 - TextCommands.encode("k=x", RequestIdentity.of("c0", 1)).length() + 1);
+    String half = "k=" + "x".repeat(49_900);
     List<Answer<Outcome<Written>>> fitting = List.of(leader.write(half), leader.write(half));
     Answer<Outcome<Written>> excess = leader.write(half);
     Answer<Outcome<Written>> small = leader.write("small=1");

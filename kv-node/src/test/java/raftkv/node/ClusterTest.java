@@ -206,8 +206,7 @@ class ClusterTest {
     }
 
     cluster.running().forEach(KvNode::kill);
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
 
     ReadOf read = cluster.node(2).read("k19");
     cluster.await(read);

@@ -154,7 +154,8 @@ final class FairnessTest extends ValueCluster {
     indexOf(send(nodes.get(node), BYSTANDER, new Put(null, key("owner"), KvValue.text("new"))));
 
     assertThat(await(old).refusal()).isEqualTo(Refusal.abandoned());
-    assertThat(leader.value("owner")).isEqualTo("new");
+    pass(100);
+    assertThat(nodes).allMatch(each -> "new".equals(each.value("owner")));
   }
 
   @Test

@@ -15,7 +15,7 @@ import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.state.model.KvLimits;
 
-/** A cluster whose members never change. It stays at level 1 unless a test says otherwise. */
+/** A cluster whose members never change. */
 public final class FixedCluster extends KvCluster {
   private final long seed;
   public UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
@@ -35,19 +35,23 @@ public final class FixedCluster extends KvCluster {
       members.add(new NodeId(i));
     }
     for (NodeId member : members) {
-      KvNode node = new KvNode(this, member);
-      node.newestLevel = 1;
-      nodes.add(node);
+      nodes.add(new KvNode(this, member));
     }
     network.pieceBytes = 256;
   }
 
-  /** Creates a cluster and waits until it has a leader. */
+  /** Creates a cluster and {@linkplain #form forms} it. */
   public static FixedCluster formed(int size, long seed) {
     FixedCluster cluster = new FixedCluster(size, seed);
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
     return cluster;
+  }
+
+  /** Starts all nodes, waits until they have reached the newest level, and returns the leader. */
+  public KvNode form() {
+    startAll();
+    await("the newest level", () -> nodes.stream().allMatch(KvNode::isAtNewestLevel));
+    return awaitLeader();
   }
 
   @Override
@@ -72,6 +76,12 @@ public final class FixedCluster extends KvCluster {
             true);
     return tuning.apply(
         NodeConfig.of(raft).withLog(LogPolicy.DEFAULT.withRetainedBytes(retainedLogBytes)));
+  }
+
+  /** Makes each node run an older release from its next start, for tests of upgrades. */
+  FixedCluster supportingLevel(int level) {
+    nodes.forEach(node -> node.newestLevel = level);
+    return this;
   }
 
   /** Sets the size of log segments for the next start of each node. */

@@ -38,8 +38,7 @@ class ForkTest {
   private void fork(boolean reusesTerm) {
     cluster.retainedLogBytes = 0;
     cluster.segmentsOf(16 << 10);
-    cluster.startAll();
-    keeper = cluster.awaitLeader();
+    keeper = cluster.form();
     SnapshotFixture.fill(cluster, 3);
     cluster.pass(300);
     KvNode absent = cluster.otherThan(keeper);
@@ -64,14 +63,15 @@ class ForkTest {
     assertThat(cluster.awaitLeader().status().raft().term() == term).isEqualTo(reusesTerm);
   }
 
-  /** Writes that many keys, and drops the log so far on both nodes. */
+  /** Writes that many keys, and drops the log up to the previous checkpoint, or else all of it. */
   private void writeAndCompact(int writes) {
+    long previous = cluster.leaderNow().probe.snapshotIndex();
     SnapshotFixture.fill(cluster, writes);
     cluster.pass(100);
     cluster.running().forEach(KvNode::checkpoint);
     cluster.pass(300);
     NodeView leader = cluster.leaderNow().status().raft();
-    assertThat(leader.firstIndex()).isGreaterThan(leader.lastIndex());
+    assertThat(leader.firstIndex()).isGreaterThan(previous > 0 ? previous : leader.lastIndex());
   }
 
   @ParameterizedTest
@@ -104,6 +104,7 @@ class ForkTest {
     cluster.await(old.transfer(null));
     cluster.awaitLeaderOtherThan(old);
     writeAndCompact(10);
+    writeAndCompact(1);
 
     assertKeeperStops("this node has committed entry");
   }

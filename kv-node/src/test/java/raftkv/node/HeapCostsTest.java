@@ -16,7 +16,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Refusal;
 import raftkv.ports.EntryCodec;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
@@ -65,10 +64,9 @@ class HeapCostsTest {
   private final KvStateMachine state = new KvStateMachine();
 
   HeapCostsTest() {
-    node.newestLevel = FormatLevel.NEWEST.number();
     node.historyBytes = 1 << 30;
     node.start();
-    cluster.await("the newest level", () -> node.machine.level() == node.newestLevel);
+    cluster.await("the newest level", node::isAtNewestLevel);
     node.probe.applied.forEach(state::apply);
   }
 

@@ -23,6 +23,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.members.EncodedRequests;
 import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.Bytes;
@@ -200,7 +201,7 @@ final class JoinTest extends MemberCluster {
     nodes.forEach(KvNode::start);
     write(leader(), put("from the earlier release"));
     for (int founder = 1; founder <= 3; founder++) {
-      node(founder).newestLevel = 3;
+      node(founder).newestLevel = FormatLevel.NEWEST.number();
       node(founder).restart();
     }
 

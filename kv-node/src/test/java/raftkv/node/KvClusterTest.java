@@ -11,16 +11,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvValue;
-import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
-import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RequestIdentity;
 
 /** Each write takes effect once despite forwarding, a new leader or a restart. */
@@ -28,12 +25,7 @@ class KvClusterTest {
   private final FixedCluster cluster = new FixedCluster(3, 101);
 
   KvClusterTest() {
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
-      cluster.node(id).raisesLevel = false;
-    }
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
   }
 
   private static Bytes key(String name) {
@@ -115,10 +107,6 @@ class KvClusterTest {
   @ParameterizedTest
   @ValueSource(longs = {100_000, 300_000, 500_000, 750_000, 1_000_000, 1_300_000, 2_000_000})
   void aWriteWithoutAnIdSurvivesItsLeaderAndIsAppliedOnce(long nanos) {
-    RaiseLevel raise =
-        new RaiseLevel(FormatLevel.NEWEST.number(), ModelLimits.withHistory(1 << 20));
-    cluster.await(cluster.leaderNow().command(CommandCodec.encode(raise)));
-    cluster.pass(200);
     KvNode old = cluster.leaderNow();
     KvNode follower = cluster.otherThan(old);
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();

@@ -24,6 +24,7 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.EventLoop;
 import raftkv.ports.Fence;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore;
 import raftkv.ports.StateReader;
@@ -123,8 +124,12 @@ public final class KvNode extends MemoryPlatform {
         warning -> {});
   }
 
-  /** The commands that the present process has applied, as {@link TextCommands}. */
+  /** The puts and deletes that the present process has applied, as {@link TextCommands}. */
   public List<String> commands() {
+    return commandsAndRaises().stream().filter(text -> !text.startsWith("level=")).toList();
+  }
+
+  List<String> commandsAndRaises() {
     return probe.applied.stream().flatMap(entry -> TextCommands.describe(entry).stream()).toList();
   }
 
@@ -132,6 +137,10 @@ public final class KvNode extends MemoryPlatform {
   @Nullable String value(String key) {
     KvEntry entry = machine.get(ValueCluster.key(key));
     return entry == null ? null : entry.value().text();
+  }
+
+  boolean isAtNewestLevel() {
+    return machine.level() == FormatLevel.NEWEST.number();
   }
 
   /** The fence on the disk, or null. */

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
@@ -27,15 +29,22 @@ import raftkv.state.model.TxnStep.LeaseChange;
 
 /** The time of leases: never too short for a holder that renews, and not for ever without one. */
 @ParameterizedClass
-@ValueSource(ints = {2, 3})
+@MethodSource("levels")
 class LeaseClockTest {
   private static final long TTL = 3_000;
 
+  /** A new leader adds this to each lease, and no renewal takes it back (ADR 113). */
+  private static final long INHERITED_MILLIS = 1_000;
+
   private final FixedCluster cluster = new FixedCluster(3, 7);
+
+  /** Leases have no ticks until an upgrade has left level 2. */
+  static IntStream levels() {
+    return IntStream.of(FormatLevel.HISTORY.number(), FormatLevel.NEWEST.number());
+  }
 
   LeaseClockTest(int level) {
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();
@@ -72,6 +81,7 @@ class LeaseClockTest {
     cluster.tuning = config -> config.withColdStart(true);
     cluster.running().forEach(KvNode::restart);
     KvNode leader = cluster.awaitLeader();
+    cluster.pass(INHERITED_MILLIS);
     renew(leader);
     cluster.pass(TTL - 100);
     for (int i = 0; i < 100; i++) {
@@ -112,6 +122,7 @@ class LeaseClockTest {
     cluster.running().forEach(KvNode::restart);
     KvNode leader = cluster.awaitLeader();
     List<KvNode> followers = cluster.running().stream().filter(node -> node != leader).toList();
+    cluster.pass(INHERITED_MILLIS);
     renew(followers.get(0));
     cluster.pass(TTL - 1_200);
     for (int i = 0; i < 100; i++) {

@@ -28,7 +28,6 @@ class LeaseMarginTest {
 
   private KvNode start(FormatLevel level) {
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();

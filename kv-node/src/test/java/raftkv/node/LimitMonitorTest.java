@@ -11,7 +11,6 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.StateReader;
 import raftkv.ports.Written;
 import raftkv.state.KvStateMachine;
@@ -44,12 +43,10 @@ class LimitMonitorTest {
   LimitMonitorTest() {
     cluster.tuning = config -> config.withSnapshots(SnapshotPolicy.DEFAULT.withinHeap(heap));
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).historyBytes = 1_000;
     }
     cluster.segmentsOf(128 << 10);
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
     cluster.await("all reports", () -> state().onlineLimits().heaps().size() == 3);
     set(Limit.HISTORY_MILLIS, AGE_MILLIS);
   }

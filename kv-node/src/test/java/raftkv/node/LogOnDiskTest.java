@@ -16,7 +16,10 @@ class LogOnDiskTest {
   private static final int ENTRIES_A_FILE = 8;
   private static final long FILE = (ENTRIES_A_FILE * 8 + 4) * 1_024L;
 
-  /** A policy in which the size of entries never makes a snapshot due, but 20 files do. */
+  /**
+   * A policy in which the size of entries never makes a snapshot due, but 16 files do, or 20 at any
+   * index.
+   */
   private static final SnapshotPolicy TWENTY_FILES =
       new SnapshotPolicy(
           4 * FILE,
@@ -27,15 +30,14 @@ class LogOnDiskTest {
           ENTRIES_A_FILE,
           500_000_000,
           200_000_000,
-          new SnapshotPolicy.Checkpoints(4 * FILE, 2));
+          new SnapshotPolicy.Checkpoints(16 * FILE, 2));
 
   private static FixedCluster quiet(long seed) {
     FixedCluster cluster = new FixedCluster(3, seed);
     cluster.tuning = config -> config.withSnapshots(TWENTY_FILES);
     cluster.segmentsOf((int) FILE);
     cluster.retainedLogBytes = 2 * FILE;
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
     return cluster;
   }
 
@@ -60,13 +62,13 @@ class LogOnDiskTest {
       }
     }
 
-    // 25 until the leader's snapshot, 8 kept for members that lag, 2 unfinished ones
-    assertThat(most).isBetween(33 * FILE, 36 * FILE);
+    // The log is kept back to the previous snapshot, and the leader writes one every 20 to 25.
+    assertThat(most).isBetween(40 * FILE, 52 * FILE);
     for (KvNode node : cluster.running()) {
       assertThat(node.probe.taken).isBetween(2, 4);
       assertThat(node.status().raft().firstIndex()).isEqualTo(node.probe.compactedIndex + 1);
-      long kept = node.probe.snapshotIndex() - node.probe.compactedIndex;
-      assertThat(kept).isBetween(7L * ENTRIES_A_FILE, 9L * ENTRIES_A_FILE);
+      assertThat(node.probe.compactedIndex)
+          .isEqualTo(node.probe.snapshots.previous().meta().lastIncluded().index());
     }
   }
 

@@ -31,13 +31,8 @@ final class LongLogTest {
   private void form(SnapshotPolicy policy, long pinnedBytes) {
     cluster.cachedLogBytes = 500;
     cluster.tuning = config -> config.withSnapshots(policy).withLog(new LogPolicy(0, pinnedBytes));
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = 3;
-    }
     cluster.segmentsOf(256 << 10);
-    cluster.startAll();
-    leader = cluster.awaitLeader();
-    cluster.await("level 3", () -> leader.machine.level() == 3);
+    leader = cluster.form();
     laggard = cluster.otherThan(leader);
     laggard.kill();
     fill(cluster, 200);

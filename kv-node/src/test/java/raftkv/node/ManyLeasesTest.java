@@ -6,11 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal.Reason;
@@ -27,7 +29,7 @@ import raftkv.state.model.RaiseLevel;
 
 /** Log entries, idle writes and peer messages stay bounded however many leases there are. */
 @ParameterizedClass
-@ValueSource(ints = {2, 3})
+@MethodSource("levels")
 class ManyLeasesTest {
   private static final int LEASES = 3_000;
   private static final long TTL = 30_000;
@@ -40,10 +42,14 @@ class ManyLeasesTest {
   /** The sizes of the entries that were replicated, by index. */
   private final Map<Long, Integer> entryBytes = new TreeMap<>();
 
+  /** Leases have no ticks until an upgrade has left level 2. */
+  static IntStream levels() {
+    return IntStream.of(FormatLevel.HISTORY.number(), FormatLevel.NEWEST.number());
+  }
+
   ManyLeasesTest(int level) {
     this.level = level;
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).raisesLevel = false;
     }
     cluster.startAll();
@@ -73,7 +79,7 @@ class ManyLeasesTest {
     cluster.pass(TTL - 100);
     assertThat(leases()).isEqualTo(LEASES);
     entryBytes.clear();
-    cluster.pass(1_000);
+    cluster.pass(FormatLevel.of(level).hasFixedLeaseMargins() ? 2_000 : 1_000);
 
     assertThat(leases()).isZero();
     assertThat(entryBytes.values()).allMatch(bytes -> bytes <= MAX_ENTRY_BYTES);
@@ -148,7 +154,10 @@ class ManyLeasesTest {
   @Test
   void theCountdownContinuesAcrossARaiseAndLeaderChanges() {
     cluster.pass(7_000);
-    cluster.await(cluster.leaderNow().command(CommandCodec.encode(new RaiseLevel(3, LIMITS))));
+    cluster.await(
+        cluster
+            .leaderNow()
+            .command(CommandCodec.encode(new RaiseLevel(FormatLevel.NEWEST.number(), LIMITS))));
     for (int change = 0; change < 5; change++) {
       cluster.pass(4_500);
       changeLeader();

@@ -83,11 +83,7 @@ public final class MemoryNetwork {
   }
 
   public Transport connect(NodeId node) {
-    return connect(node, 1);
-  }
-
-  /** Connects a founder of three, whose program knows the levels of the state up to that one. */
-  Transport connect(NodeId node, int newestLevel) {
+    int newestLevel = FormatLevel.NEWEST.number();
     return connect(
         new MemoryHost.Options(
             node, MemoryHost.addressOf(node), FOUNDERS, newestLevel, Long.MAX_VALUE));

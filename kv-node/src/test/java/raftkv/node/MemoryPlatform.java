@@ -22,6 +22,7 @@ import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.TokenKeySource;
 import raftkv.ports.ClientListener;
 import raftkv.ports.EventLoop;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LimitBook;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.TokenExpiries;
@@ -64,7 +65,7 @@ public abstract class MemoryPlatform implements Platform {
   String address;
 
   @Nullable Port clientPort;
-  int newestLevel = 3;
+  int newestLevel = FormatLevel.NEWEST.number();
   long historyBytes = 16 << 20;
   long historyFloorBytes = LimitBook.MIN_BYTES_ON_FULL_DISK;
   WalConfig wal = segmentsOf(64 << 10);

@@ -19,8 +19,7 @@ class PatienceTest {
   private KvNode start(long seed, UnaryOperator<NodeConfig> tuning) {
     cluster = new FixedCluster(3, seed);
     cluster.tuning = tuning;
-    cluster.startAll();
-    KvNode leader = cluster.awaitLeader();
+    KvNode leader = cluster.form();
     cluster.pass(100);
     return leader;
   }

@@ -129,7 +129,7 @@ final class RepairSourcesTest extends MemberCluster {
             message instanceof PeerMessage.Core core
                 && core.envelope().to().equals(config.raft().self());
     SnapshotStore snapshots = KvNode.emptySnapshotStore(new MemoryDisk(), time.new Loop());
-    Transport transport = network.connect(config.raft().self(), 3);
+    Transport transport = network.connect(config.raft().self());
     new LogRestoration(config, time.new Loop(), transport, log, snapshots, results::add).start();
     pass(5_000);
   }

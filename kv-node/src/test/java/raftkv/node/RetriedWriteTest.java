@@ -14,7 +14,6 @@ import raftkv.errors.Refusal.Fate;
 import raftkv.errors.Refusal.Reason;
 import raftkv.identity.Client;
 import raftkv.node.contract.WriteRequest.Routing;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.RaftMessage;
 import raftkv.service.Callbacks;
@@ -111,7 +110,6 @@ final class RetriedWriteTest extends MemberCluster implements Credentials {
     // One write fills the window, and none may wait for it.
     KvService.Writes window = new KvService.Writes(1, 0);
     nodes.forEach(node -> node.requestLimits = node.requestLimits.withWrites(window));
-    nodes.forEach(node -> node.newestLevel = FormatLevel.NEWEST.number());
     nodes.forEach(KvNode::start);
     lead(node(1));
     limit(Limit.TXN_OPERATIONS, 200);

@@ -33,7 +33,7 @@ final class SingleNodeDamageTest extends MemberCluster {
     tuning = config -> config.withLog(config.log().withRetainedBytes(0));
     form(1);
     node = node(1);
-    until(() -> node.machine.level() == 3);
+    until(node::isAtNewestLevel);
     Arrays.stream(KEYS).forEach(key -> write(node, ValueCluster.put(key)));
     pass(200);
   }

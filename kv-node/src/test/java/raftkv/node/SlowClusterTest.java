@@ -12,7 +12,6 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest.Routing;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
@@ -25,19 +24,16 @@ class SlowClusterTest {
     FixedCluster cluster = new FixedCluster(3, seed);
     cluster.network.latencyNanos = roundTripMillis * MILLI / 2;
     for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
       cluster.node(id).forceNanos = fsyncMillis * MILLI;
     }
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
     cluster.await(
         "the level rises", () -> cluster.running().stream().allMatch(SlowClusterTest::isUp));
     return cluster;
   }
 
   private static boolean isUp(KvNode node) {
-    return node.machine.level() == FormatLevel.NEWEST.number()
-        && node.status().condition().isHealthy();
+    return node.isAtNewestLevel() && node.status().condition().isHealthy();
   }
 
   @ParameterizedTest

@@ -43,13 +43,11 @@ abstract class SmallDisks {
     cluster.retainedLogBytes = 2 * FILE;
     cluster.tuning = config -> config.withSnapshots(scaled(config.snapshots()));
     for (int i = 0; i < disks.length; i++) {
-      cluster.node(i + 1).newestLevel = 3;
       cluster.node(i + 1).historyFloorBytes = 2 * FILE;
       cluster.node(i + 1).disk.capacity((long) disks[i] * FILE);
     }
     node = cluster.node(1);
-    cluster.startAll();
-    cluster.await("level 3", () -> cluster.awaitLeader().machine.level() == 3);
+    cluster.form();
   }
 
   private static SnapshotPolicy scaled(SnapshotPolicy policy) {

@@ -2,8 +2,11 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
+import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.Written;
 import raftkv.state.KvStateMachine;
 
 /** Creates clusters that take a snapshot after a few entries. */
@@ -18,7 +21,7 @@ final class SnapshotFixture {
           8,
           500 * VirtualTime.MILLI,
           200 * VirtualTime.MILLI,
-          new SnapshotPolicy.Checkpoints(1_000, 2));
+          new SnapshotPolicy.Checkpoints(1_000, 0));
 
   private SnapshotFixture() {}
 
@@ -35,8 +38,7 @@ final class SnapshotFixture {
     cluster.tuning = config -> config.withSnapshots(policy);
     cluster.retainedLogBytes = 300;
     cluster.segmentsOf(segmentBytes);
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
     return cluster;
   }
 
@@ -53,6 +55,41 @@ final class SnapshotFixture {
       fill(cluster, 1);
       cluster.pass(25);
     }
+  }
+
+  /** A cluster whose keys take half of each node's heap, and which writes no checkpoint unasked. */
+  static FixedCluster halfFull(long seed, long heapBytes) {
+    FixedCluster cluster = formed(seed, SnapshotPolicy.DEFAULT.withinHeap(heapBytes), 512 << 10);
+    KvNode leader = cluster.leaderNow();
+    for (int i = 0; leader.machine.dataBytes() < heapBytes / 2; i++) {
+      assertThat(cluster.await(leader.write(longKey(i) + "=1"))).matches(Outcome::isDone);
+    }
+    return cluster;
+  }
+
+  /** Large values leave the heap, but keys do not. */
+  static String longKey(int number) {
+    return number + "k".repeat(1_000);
+  }
+
+  /** Begins a checkpoint that does not end before the node's snapshot worker is released. */
+  static void hangInCheckpoint(FixedCluster cluster, KvNode node) {
+    awaitEqual(cluster);
+    node.hang(Job.SNAPSHOT);
+    cluster.await(node.snapshot(100));
+  }
+
+  /** Overwrites the keys of {@link #halfFull} until a write is refused, and returns the refusal. */
+  static Outcome<Written> overwriteUntilRefused(FixedCluster cluster) {
+    KvNode leader = cluster.leaderNow();
+    for (int i = 0; i < 20_000; i++) {
+      Outcome<Written> outcome =
+          cluster.await(leader.write(longKey(i % 100) + "=2", false, Routing.ANY, 100));
+      if (!outcome.isDone()) {
+        return outcome;
+      }
+    }
+    throw new AssertionError("no write was refused");
   }
 
   static void awaitEqual(FixedCluster cluster) {

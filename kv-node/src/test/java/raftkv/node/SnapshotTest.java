@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Reason;
@@ -171,33 +172,18 @@ class SnapshotTest {
     assertThat(node.probe.taken).isPositive();
   }
 
-  /** Writes are refused above the limit until a snapshot is written. */
   @Test
   void refusesWritesUntilASnapshotIsWritten() {
-    FixedCluster cluster =
-        SnapshotFixture.formed(
-            214,
-            new SnapshotPolicy(
-                1_000,
-                1_000,
-                2_000,
-                1 << 30,
-                Long.MAX_VALUE,
-                8,
-                500_000_000,
-                100_000_000,
-                new SnapshotPolicy.Checkpoints(1_000, 2)));
-    cluster.running().forEach(node -> node.rejectSnapshots());
+    FixedCluster cluster = SnapshotFixture.halfFull(214, 1_600_000);
     KvNode leader = cluster.leaderNow();
-    Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());
-    for (int i = 0; i < 100 && !outcome.isRefusedFor(Reason.OVERLOADED); i++) {
-      outcome = cluster.await(leader.write("k=" + i));
-    }
-    assertThat(outcome)
-        .isEqualTo(Outcome.refused(Refusal.overloaded("log behind the last snapshot")));
-    assertThat(leader.status().snapshots().logBytes()).isBetween(2_000L, 2_200L);
+    SnapshotFixture.hangInCheckpoint(cluster, leader);
+    long captured = leader.machine.appliedIndex();
 
-    leader.acceptSnapshots();
+    assertThat(SnapshotFixture.overwriteUntilRefused(cluster))
+        .isEqualTo(Outcome.refused(Refusal.overloaded("log behind the last snapshot")));
+    assertThat(leader.machine.appliedIndex() - captured).isGreaterThan(50);
+
+    leader.unhang(Job.SNAPSHOT);
     cluster.pass(1_000);
 
     assertThat(cluster.await(leader.write("k=after"))).matches(Outcome::isDone);
@@ -223,21 +209,24 @@ class SnapshotTest {
     Outcome<Written> full = Outcome.refused(Refusal.storeFull());
     Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());
     for (int i = 0; i < 100 && !outcome.equals(full); i++) {
-      outcome = cluster.await(leader.write("k" + i + "=" + "x".repeat(600)));
+      outcome = cluster.await(leader.write(SnapshotFixture.longKey(i) + "=1"));
       cluster.pass(100);
     }
     assertThat(outcome).isEqualTo(full);
-    assertThat(leader.machine.heapBytes()).isBetween(40_000L, 40_700L);
+    assertThat(leader.machine.dataBytes()).isBetween(40_000L, 41_200L);
     assertThat(cluster.await(cluster.otherThan(leader).write("k=1"))).isEqualTo(full);
     for (KvNode node : cluster.running()) {
       assertThat(node.status().condition().text()).isEqualTo("store is full");
       assertThat(node.status().isReady()).isTrue();
       assertThat(node.status().isOutOfSpace()).isTrue();
     }
-    cluster.await("a snapshot", () -> leader.status().snapshots().logBytes() < 1_000);
+    leader.checkpoint();
+    assertThat(cluster.await(leader.write("k=1"))).isEqualTo(full);
 
     for (int i = 0; i < 3; i++) {
-      assertThat(cluster.await(leader.write("k" + i + "=", false, Routing.ANY, 5_000)))
+      assertThat(
+              cluster.await(
+                  leader.write(SnapshotFixture.longKey(i) + "=", false, Routing.ANY, 5_000)))
           .matches(Outcome::isDone);
     }
     assertThat(leader.status().condition().text()).isEmpty();
@@ -246,13 +235,14 @@ class SnapshotTest {
   }
 
   /**
-   * The leader of seven members is the last to write a snapshot. Its snapshot must be due before
-   * writes are refused, because otherwise both would wait for each other.
+   * Until an upgrade reaches level 3, the log must fit into the heap. The leader of seven members
+   * is the last to write a snapshot. Its snapshot must be due before writes are refused, because
+   * otherwise both would wait for each other.
    */
   @Tag("long")
   @Test
   void theLastMemberWritesItsSnapshotBeforeWritesAreRefused() {
-    FixedCluster cluster = new FixedCluster(7, 220);
+    FixedCluster cluster = new FixedCluster(7, 220).supportingLevel(2);
     SnapshotPolicy policy =
         new SnapshotPolicy(
             1_000,
@@ -280,29 +270,24 @@ class SnapshotTest {
 
   @Test
   void hurriesASnapshotBeforeWritesAreRefused() {
-    FixedCluster cluster =
-        SnapshotFixture.formed(
-            216,
-            new SnapshotPolicy(
-                1_000,
-                1_000,
-                4_000,
-                1 << 30,
-                Long.MAX_VALUE,
-                8,
-                500_000_000,
-                100_000_000,
-                new SnapshotPolicy.Checkpoints(1_000, 2)));
-    KvNode slow = cluster.otherThan(cluster.leaderNow());
-    slow.snapshotNanos = 3_600_000 * VirtualTime.MILLI;
-    SnapshotFixture.trickle(cluster, 30);
-    assertThat(slow.status().snapshots().logBytes()).isBetween(1_500L, 3_000L);
-    assertThat(slow.probe.hurried).isZero();
+    FixedCluster cluster = SnapshotFixture.halfFull(216, 1_600_000);
+    KvNode leader = cluster.leaderNow();
+    KvNode slow = cluster.otherThan(leader);
+    SnapshotFixture.hangInCheckpoint(cluster, slow);
+    SnapshotFixture.hangInCheckpoint(cluster, leader);
+    SnapshotFixture.fill(cluster, 100);
+    assertThat(cluster.running()).allMatch(node -> node.probe.hurried == 0);
 
-    SnapshotFixture.trickle(cluster, 30);
+    for (int i = 0; i < 1_000 && leader.probe.hurried == 0; i++) {
+      String overwrite = SnapshotFixture.longKey(i % 100) + "=2";
+      assertThat(cluster.await(leader.write(overwrite))).matches(Outcome::isDone);
+    }
+    SnapshotFixture.fill(cluster, 10);
+    SnapshotFixture.awaitEqual(cluster);
 
+    assertThat(leader.probe.hurried).isPositive();
     assertThat(slow.probe.hurried).isPositive();
-    assertThat(cluster.leaderNow().probe.hurried).isZero();
+    assertThat(cluster.otherThan(leader, slow).probe.hurried).isZero();
   }
 
   @Test

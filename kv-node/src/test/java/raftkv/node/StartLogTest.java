@@ -50,8 +50,7 @@ final class StartLogTest {
   @Test
   void aLastingOutageIsAWarningOnceAMinute() {
     FixedCluster cluster = new FixedCluster(3, 91);
-    cluster.startAll();
-    cluster.awaitLeader();
+    cluster.form();
     cluster.node(2).stop();
     cluster.node(3).stop();
 

@@ -24,7 +24,7 @@ class StateLevelTest {
 
   /** A cluster of three that runs the old program. */
   private static FixedCluster formed(long seed, long delayMillis) {
-    FixedCluster cluster = new FixedCluster(3, seed);
+    FixedCluster cluster = new FixedCluster(3, seed).supportingLevel(1);
     cluster.tuning = config -> config.withUpgradeDelay(delayMillis * VirtualTime.MILLI);
     cluster.startAll();
     cluster.awaitLeader();
@@ -83,7 +83,7 @@ class StateLevelTest {
     cluster.pass(1_000);
     assertThat(cluster.leaderNow().status().levelHeldBack()).isEmpty();
     for (KvNode node : cluster.running()) {
-      assertThat(Collections.frequency(node.commands(), RAISE)).isEqualTo(1);
+      assertThat(Collections.frequency(node.commandsAndRaises(), RAISE)).isEqualTo(1);
     }
   }
 
@@ -131,10 +131,7 @@ class StateLevelTest {
 
   @Test
   void newClusterNeedNotWait() {
-    FixedCluster cluster = new FixedCluster(3, 304);
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = 2;
-    }
+    FixedCluster cluster = new FixedCluster(3, 304).supportingLevel(2);
     cluster.startAll();
     cluster.awaitLeader();
 
@@ -145,11 +142,8 @@ class StateLevelTest {
   @ParameterizedTest
   @ValueSource(longs = {313, 314, 315})
   void earlyWritesDoNotDelayANewCluster(long seed) {
-    FixedCluster cluster = new FixedCluster(3, seed);
+    FixedCluster cluster = new FixedCluster(3, seed).supportingLevel(2);
     cluster.tuning = config -> config.withUpgradeDelay(60_000 * VirtualTime.MILLI);
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = 2;
-    }
     cluster.startAll();
 
     for (int millis = 0; millis < 600; millis += 5) {
@@ -158,15 +152,12 @@ class StateLevelTest {
     }
 
     awaitLevel(cluster, 2);
-    assertThat(cluster.leaderNow().commands()).contains("a=1");
+    assertThat(cluster.leaderNow().commandsAndRaises()).contains("a=1");
   }
 
   @Test
   void firstCommandOfANewClusterMayNeedTheNewestLevel() {
-    FixedCluster cluster = new FixedCluster(3, 311);
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = 2;
-    }
+    FixedCluster cluster = new FixedCluster(3, 311).supportingLevel(2);
     cluster.startAll();
     KvNode leader = cluster.awaitLeader();
 
@@ -179,10 +170,7 @@ class StateLevelTest {
   /** Reads that need the level wait for as long as their node expects it. */
   @Test
   void everyNodeOfANewClusterExpectsTheLevelUntilItHasIt() {
-    FixedCluster cluster = new FixedCluster(3, 316);
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = 2;
-    }
+    FixedCluster cluster = new FixedCluster(3, 316).supportingLevel(2);
     cluster.startAll();
     cluster.awaitLeader();
 
@@ -201,7 +189,7 @@ class StateLevelTest {
 
   @Test
   void newClusterWithAnOlderProgramStaysAtItsLevel() {
-    FixedCluster cluster = new FixedCluster(3, 305);
+    FixedCluster cluster = new FixedCluster(3, 305).supportingLevel(1);
     cluster.node(1).newestLevel = 2;
     cluster.node(2).newestLevel = 2;
     cluster.startAll();
@@ -230,7 +218,7 @@ class StateLevelTest {
     awaitLevel(cluster, 2);
 
     cluster.pass(1_000);
-    assertThat(Collections.frequency(first.commands(), RAISE)).isEqualTo(1);
+    assertThat(Collections.frequency(first.commandsAndRaises(), RAISE)).isEqualTo(1);
   }
 
   /** An entry that was never handed to the disk is truncated without a cut in any write. */
@@ -312,7 +300,7 @@ class StateLevelTest {
   /** Safety rule 5.8. The log begins after the raise, so only the snapshot tells the level. */
   @Test
   void snapshotOfTheNewLevelIsNotSentToAnOlderProgram() {
-    FixedCluster cluster = new FixedCluster(3, 311);
+    FixedCluster cluster = new FixedCluster(3, 311).supportingLevel(1);
     cluster.tuning = config -> config.withSnapshots(SnapshotFixture.SMALL).withUpgradeDelay(0);
     cluster.retainedLogBytes = 300;
     cluster.startAll();

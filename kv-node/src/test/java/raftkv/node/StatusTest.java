@@ -129,8 +129,7 @@ class StatusTest {
   void tooManyOpenRequestsAreRefusedAndTheNodeServesOn() {
     FixedCluster cluster = new FixedCluster(3, 96);
     cluster.tuning = of -> limited(of, 10, of.maxAnswerBytes());
-    cluster.startAll();
-    KvNode lonely = cluster.otherThan(cluster.awaitLeader());
+    KvNode lonely = cluster.otherThan(cluster.form());
     cluster.cutOff(lonely);
     cluster.pass(1_000);
     int refused = 0;
@@ -150,8 +149,7 @@ class StatusTest {
   void limitsTheSizeOfLargeAnswers() {
     FixedCluster cluster = new FixedCluster(1, 97);
     cluster.tuning = of -> limited(of, of.maxOpenRequests(), 1_000);
-    cluster.startAll();
-    KvNode leader = cluster.awaitLeader();
+    KvNode leader = cluster.form();
     // The answer to a delete contains the value.
     cluster.await(leader.write("x=" + "v".repeat(1_000)));
     cluster.await(leader.write("y=1"));

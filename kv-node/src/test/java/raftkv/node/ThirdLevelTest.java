@@ -13,6 +13,7 @@ class ThirdLevelTest {
   /** Starts with data at level 1, and a leader that supports level 3. */
   ThirdLevelTest() {
     cluster.tuning = config -> config.withUpgradeDelay(DELAY_MILLIS * VirtualTime.MILLI);
+    cluster.supportingLevel(1);
     cluster.node(1).newestLevel = 3;
     cluster.node(2).newestLevel = 3;
     cluster.startAll();
@@ -65,6 +66,6 @@ class ThirdLevelTest {
   private void assertCommands(String... commands) {
     assertThat(cluster.running())
         .hasSize(3)
-        .allSatisfy(node -> assertThat(node.commands()).containsExactly(commands));
+        .allSatisfy(node -> assertThat(node.commandsAndRaises()).containsExactly(commands));
   }
 }

@@ -9,7 +9,6 @@ import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.state.lease.Lease;
@@ -17,9 +16,7 @@ import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
-import raftkv.state.model.ModelLimits;
 import raftkv.state.model.Put;
-import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RevokeLease;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
@@ -32,19 +29,8 @@ class UnidentifiedWriteTest {
   private static final Refusal LINK_LOST = Refusal.unknown(Refusal.Cause.LINK_LOST, false);
 
   private final FixedCluster cluster = new FixedCluster(3, 102);
-  private final KvNode leader;
-  private final KvNode follower;
-
-  UnidentifiedWriteTest() {
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = FormatLevel.NEWEST.number();
-      cluster.node(id).raisesLevel = false;
-    }
-    cluster.startAll();
-    leader = cluster.awaitLeader();
-    follower = cluster.otherThan(leader);
-    raiseTo(2);
-  }
+  private final KvNode leader = cluster.form();
+  private final KvNode follower = cluster.otherThan(leader);
 
   @Test
   void aWriteThatIsProposedTwiceReturnsItsResponseBudget() {
@@ -82,7 +68,6 @@ class UnidentifiedWriteTest {
 
   @Test
   void aForwardThatIsLostWithinOneTermIsResent() {
-    raiseTo(3);
     cluster.network.failsForwards = LINK_LOST;
     Answer<Outcome<Written>> answer = write(follower, PUT);
     cluster.pass(250);
@@ -95,7 +80,6 @@ class UnidentifiedWriteTest {
   /** The first copy is proposed, but not committed; later ones are refused, or arrive too. */
   @Test
   void aForwardWhoseReplyIsLostIsAppliedOnce() {
-    raiseTo(3);
     cluster.running().forEach(node -> node.hang(Job.DISK));
     Answer<Outcome<Written>> answer = write(follower, PUT);
     cluster.pass(1);
@@ -113,13 +97,17 @@ class UnidentifiedWriteTest {
   /** The leader may run a version that would propose both copies. */
   @Test
   void nothingIsResentAtLevelTwo() {
-    cluster.network.failsForwards = LINK_LOST;
-    Answer<Outcome<Written>> answer = write(follower, PUT);
-    cluster.pass(1);
+    FixedCluster old = new FixedCluster(3, 102).supportingLevel(2);
+    old.startAll();
+    KvNode sender = old.otherThan(old.awaitLeader());
+    old.await("level 2", () -> sender.machine.level() == 2);
+    old.network.failsForwards = LINK_LOST;
+    Answer<Outcome<Written>> answer = write(sender, PUT);
+    old.pass(1);
 
-    cluster.network.failsForwards = null;
+    old.network.failsForwards = null;
 
-    assertThat(cluster.await(answer))
+    assertThat(old.await(answer))
         .isEqualTo(Outcome.refused(Refusal.unknown(Refusal.Cause.DEADLINE, false)));
   }
 
@@ -129,14 +117,9 @@ class UnidentifiedWriteTest {
     assertThat(leader.machine.get(KEY).version()).isEqualTo(1);
   }
 
-  private void raiseTo(int level) {
-    cluster.await(write(leader, new RaiseLevel(level, ModelLimits.withHistory(1 << 20))));
-    cluster.await("the level", () -> follower.machine.level() == level);
-  }
-
   private Answer<Outcome<Written>> write(KvNode node, KvCommand command) {
     Answer<Outcome<Written>> answer = new Answer<>();
-    long deadline = cluster.time.nowNanos() + 5_000 * VirtualTime.MILLI;
+    long deadline = node.cluster.time.nowNanos() + 5_000 * VirtualTime.MILLI;
     WriteRequest request =
         new WriteRequest(CommandCodec.encode(command), false, WriteRequest.Routing.ANY, deadline);
     node.requests().write(request, answer);

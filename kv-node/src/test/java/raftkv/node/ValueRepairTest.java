@@ -13,6 +13,7 @@ import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.NodeStatus;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Written;
 import raftkv.state.model.Compare;
@@ -263,7 +264,7 @@ class ValueRepairTest extends ValueCluster {
     start("a");
     second.checkpoint();
     second.snapshotNanos = 60_000 * MILLI;
-    third.newestLevel = 3;
+    third.newestLevel = FormatLevel.NEWEST.number();
     third.restart();
     until(() -> leader.stores(leader.handle("a")));
     assertThat(second.handle("a").location()).isEqualTo(ValueLocation.NONE);

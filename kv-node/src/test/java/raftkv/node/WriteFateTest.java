@@ -168,15 +168,17 @@ class WriteFateTest {
     for (Answer<Outcome<Written>> answer : answers) {
       assertThat(cluster.await(answer)).matches(Outcome::isDone);
     }
+    SnapshotFixture.awaitEqual(cluster);
     assertThat(cluster.leaderNow()).isNotSameAs(old);
     assertThat(cluster.leaderNow().commands()).hasSize(400).doesNotHaveDuplicates();
   }
 
-  /** Safety rule 3.3: a forwarder sends a write without client_id at most once. */
+  /** Safety rule 3.3: until an upgrade has left level 1, no log tells of a write without an id. */
   @Test
   void forwardedWriteWithoutIdIsUnknownWhenTheLeaderDies() {
-    FixedCluster cluster = FixedCluster.formed(3, 29);
-    KvNode old = cluster.leaderNow();
+    FixedCluster cluster = new FixedCluster(3, 29).supportingLevel(1);
+    cluster.startAll();
+    KvNode old = cluster.awaitLeader();
     KvNode follower = cluster.otherThan(old);
     old.hang(Job.DISK);
     Answer<Outcome<Written>> answer = follower.write("x=1", false, Routing.ANY, 5_000);
@@ -256,6 +258,7 @@ class WriteFateTest {
     for (int i = 0; i < answers.size(); i++) {
       expected.add("k" + i + "=1");
     }
+    SnapshotFixture.awaitEqual(cluster);
     assertThat(cluster.leaderNow().commands()).isEqualTo(expected);
   }
 
@@ -269,11 +272,10 @@ class WriteFateTest {
 
     answers.forEach(cluster::await);
 
-    List<Outcome<Written>> sent =
-        outcomes(answers.subList(0, Transport.MAX_FORWARDS_BELOW_LEVEL_5));
+    List<Outcome<Written>> sent = outcomes(answers.subList(0, Transport.MAX_FORWARDS));
     assertThat(sent).allMatch(outcome -> outcome.refusal().fate() == Refusal.Fate.UNKNOWN);
     List<Outcome<Written>> waited =
-        outcomes(answers.subList(Transport.MAX_FORWARDS_BELOW_LEVEL_5, answers.size()));
+        outcomes(answers.subList(Transport.MAX_FORWARDS, answers.size()));
     assertThat(waited).allMatch(outcome -> outcome.isRefusedFor(Reason.OVERLOADED));
   }
 
@@ -284,13 +286,18 @@ class WriteFateTest {
     KvNode old = cluster.leaderNow();
     KvNode follower = cluster.otherThan(old);
     cluster.cutOff(old);
+    // The follower must not win the election: a leader forwards nothing.
+    cluster.network.loses =
+        (from, message) ->
+            from.equals(follower.id)
+                && message instanceof PeerMessage.Core core
+                && core.envelope().message() instanceof RaftMessage.RequestVote;
     List<Answer<Outcome<Written>>> answers = writeMany(follower, 9_000);
     assertThat(cluster.awaitLeaderOtherThan(old)).isNotEqualTo(follower);
 
     cluster.pass(1_000);
 
-    List<Answer<Outcome<Written>>> waited =
-        answers.subList(Transport.MAX_FORWARDS_BELOW_LEVEL_5, answers.size());
+    List<Answer<Outcome<Written>>> waited = answers.subList(Transport.MAX_FORWARDS, answers.size());
     assertThat(waited).allMatch(Answer::isThere);
     assertThat(outcomes(waited)).allMatch(Outcome::isDone);
   }
@@ -300,8 +307,7 @@ class WriteFateTest {
   void refusesWritesAtOnceAboveTheLimitOfWaitingBytes() {
     FixedCluster cluster = new FixedCluster(3, 38);
     cluster.segmentsOf(2 << 20);
-    cluster.startAll();
-    KvNode follower = cluster.otherThan(cluster.awaitLeader());
+    KvNode follower = cluster.otherThan(cluster.form());
     cluster.running().forEach(node -> node.hang(Job.DISK));
     int overhead = TextCommands.encode("k=v", null).length() - 1;
     String megabyte = "k=" + "v".repeat((1 << 20) - overhead);
@@ -319,7 +325,7 @@ class WriteFateTest {
 
   private static List<Answer<Outcome<Written>>> writeMany(KvNode node, long millis) {
     List<Answer<Outcome<Written>>> answers = new ArrayList<>();
-    for (int i = 0; i < 2 * Transport.MAX_FORWARDS_BELOW_LEVEL_5 + 50; i++) {
+    for (int i = 0; i < 2 * Transport.MAX_FORWARDS + 50; i++) {
       answers.add(node.write("k" + i + "=1", true, Routing.ANY, millis));
     }
     return answers;
@@ -366,7 +372,7 @@ class WriteFateTest {
     KvNode leader = cluster.leaderNow();
     long last = leader.status().raft().lastIndex();
 
-    Bytes nonsense = Bytes.wrap(new byte[] {CommandCodec.FORMAT});
+    Bytes nonsense = Bytes.wrap(new byte[] {CommandCodec.FORMAT, Byte.MAX_VALUE, 0});
     Outcome<Written> here = cluster.await(leader.command(nonsense));
     Outcome<Written> there = cluster.await(cluster.otherThan(leader).command(nonsense));
 

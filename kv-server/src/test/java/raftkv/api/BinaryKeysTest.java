@@ -18,7 +18,7 @@ import raftkv.proto.kv.v1.PutRequest;
 
 /** The fields {@code bytes_key} and {@code binary_keys}. */
 class BinaryKeysTest {
-  private final ServiceFixture service = new ServiceFixture().atLevel2();
+  private final ServiceFixture service = new ServiceFixture().atNewestLevel();
 
   @AfterEach
   void close() {

@@ -29,7 +29,7 @@ final class DiskValues {
   final ValueFiles files = new ValueFiles(disk);
   final ServiceFixture node =
       new ServiceFixture(CallMode.UNARY, new FileValueStore(files, loader::add, loader::add))
-          .atLevel2(ModelLimits.withHistory(64 << 20));
+          .atNewestLevel(ModelLimits.withHistory(64 << 20));
   private final ValueWriter writer = new ValueWriter(files);
 
   DiskValues() {

@@ -41,7 +41,7 @@ import raftkv.state.model.TxnStep.LeaseChange;
 final class EtcdLeasesTest {
   private static final Outcome<LeaseTime> RENEWED = Outcome.of(new LeaseTime(9_000, 9_000));
 
-  private final ServiceFixture fixture = new ServiceFixture().atLevel2();
+  private final ServiceFixture fixture = new ServiceFixture().atNewestLevel();
   private final LeaseGrpc.LeaseBlockingStub stub = LeaseGrpc.newBlockingStub(fixture.channel);
   private final ArrayDeque<Consumer<Outcome<LeaseTime>>> pending = new ArrayDeque<>();
 

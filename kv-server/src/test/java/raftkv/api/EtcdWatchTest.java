@@ -33,7 +33,7 @@ class EtcdWatchTest {
   private static final int MIB = 1 << 20;
 
   private final ServiceFixture service =
-      new ServiceFixture().atLevel2(ModelLimits.withHistory(4 * MIB));
+      new ServiceFixture().atNewestLevel(ModelLimits.withHistory(4 * MIB));
 
   @AfterEach
   void close() {

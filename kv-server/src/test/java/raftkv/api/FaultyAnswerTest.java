@@ -25,7 +25,7 @@ class FaultyAnswerTest {
   private final ServiceFixture service;
 
   FaultyAnswerTest(CallMode mode) {
-    service = new ServiceFixture(mode).atLevel2();
+    service = new ServiceFixture(mode).atNewestLevel();
     service.requests.leaseTime = Outcome.of(new LeaseTime(5, 5));
   }
 

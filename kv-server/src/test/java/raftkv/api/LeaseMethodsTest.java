@@ -31,7 +31,7 @@ class LeaseMethodsTest {
   private final ServiceFixture service;
 
   LeaseMethodsTest(CallMode mode) {
-    service = new ServiceFixture(mode).atLevel2();
+    service = new ServiceFixture(mode).atNewestLevel();
   }
 
   @AfterEach

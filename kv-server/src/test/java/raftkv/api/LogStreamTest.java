@@ -19,7 +19,7 @@ import raftkv.state.model.AuthCommand;
 
 /** The log reaches its client at the client's pace, with a time only while the node is current. */
 class LogStreamTest {
-  private final ServiceFixture service = new ServiceFixture().atLevel2();
+  private final ServiceFixture service = new ServiceFixture().atNewestLevel();
 
   @AfterEach
   void close() {

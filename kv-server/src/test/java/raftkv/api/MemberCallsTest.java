@@ -60,7 +60,7 @@ class MemberCallsTest {
                   MemberRole.LEARNER,
                   new MemberProgress(0, true, 800, 200, "is behind"))));
 
-  private final ServiceFixture service = new ServiceFixture().atLevel2();
+  private final ServiceFixture service = new ServiceFixture().atNewestLevel();
   private final ScriptedRequests node = service.requests;
   private final ClusterGrpc.ClusterBlockingStub etcd = ClusterGrpc.newBlockingStub(service.channel);
 

@@ -33,7 +33,7 @@ class PastReadsTest {
   private final ServiceFixture service;
 
   PastReadsTest(CallMode mode) {
-    service = new ServiceFixture(mode).atLevel2(ModelLimits.withHistory(2_000));
+    service = new ServiceFixture(mode).atNewestLevel(ModelLimits.withHistory(2_000));
   }
 
   @AfterEach

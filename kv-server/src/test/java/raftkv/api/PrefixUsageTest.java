@@ -20,7 +20,7 @@ import raftkv.proto.kv.v1.PutRequest;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 
 class PrefixUsageTest {
-  private final ServiceFixture node = new ServiceFixture().atLevel2();
+  private final ServiceFixture node = new ServiceFixture().atNewestLevel();
 
   @AfterEach
   void stop() {

@@ -195,13 +195,13 @@ final class ServiceFixture implements AutoCloseable {
         Outcome.of(new Written(new LogPosition(80, 5), AnswerCodec.encode(answer), false));
   }
 
-  /** From now on writes are applied to the state machine, which has reached level 2. */
-  ServiceFixture atLevel2() {
-    return atLevel2(ModelLimits.withHistory(1 << 20));
+  /** From now on writes are applied to the state machine, which has reached the newest level. */
+  ServiceFixture atNewestLevel() {
+    return atNewestLevel(ModelLimits.withHistory(1 << 20));
   }
 
   /** The same with other limits. */
-  ServiceFixture atLevel2(ModelLimits limits) {
+  ServiceFixture atNewestLevel(ModelLimits limits) {
     atLevel1();
     requests.log.apply(new RaiseLevel(FormatLevel.NEWEST.number(), limits));
     return this;

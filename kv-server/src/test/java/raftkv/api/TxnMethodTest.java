@@ -38,7 +38,7 @@ class TxnMethodTest {
   private final ServiceFixture service;
 
   TxnMethodTest(CallMode mode) {
-    service = new ServiceFixture(mode).atLevel2();
+    service = new ServiceFixture(mode).atNewestLevel();
   }
 
   @AfterEach

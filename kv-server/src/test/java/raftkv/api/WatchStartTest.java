@@ -32,7 +32,7 @@ class WatchStartTest {
   private static final int ALL = 1_000_000;
   private static final ByteString KEY = ByteString.copyFromUtf8("a");
 
-  private final ServiceFixture service = new ServiceFixture().atLevel2();
+  private final ServiceFixture service = new ServiceFixture().atNewestLevel();
   private final AppliedLog log = Objects.requireNonNull(service.requests.log);
   private final Deque<Runnable> reads = new ArrayDeque<>();
 

@@ -30,7 +30,7 @@ import raftkv.state.model.Put;
 /** Watches over the wire: their messages say from which index to which they speak. */
 class WatchStreamTest {
   private final ServiceFixture service =
-      new ServiceFixture().atLevel2(ModelLimits.withHistory(8 << 20));
+      new ServiceFixture().atNewestLevel(ModelLimits.withHistory(8 << 20));
 
   @AfterEach
   void close() {

@@ -12,7 +12,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.StorageFailure;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
@@ -195,10 +194,6 @@ final class SalvageTest extends SalvagedNode {
   @Tag("long")
   @Test
   void commandsOfTheNewestLevelApplyAfterTheLevelIsLost() throws IOException {
-    node.kill();
-    node.newestLevel = FormatLevel.NEWEST.number();
-    node.start();
-    eventually(() -> node.machine.level() == node.newestLevel);
     IntStream.range(1000, 1400).forEach(i -> store("k" + i, 400));
     node.checkpoint();
     write(node, new SetLimits(OnlineLimits.of(Map.of(Limit.TXN_OPERATIONS, 200L))));

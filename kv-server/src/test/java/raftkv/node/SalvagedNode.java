@@ -39,7 +39,7 @@ abstract class SalvagedNode extends MemberCluster {
     tuning = config -> config.withLog(config.log().withRetainedBytes(0));
     form(1);
     node = node(1);
-    until(() -> node.machine.level() == 3);
+    until(node::isAtNewestLevel);
   }
 
   /** Starts the node from a salvage of its disk, and returns its keys. */
