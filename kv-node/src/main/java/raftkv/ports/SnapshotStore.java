@@ -42,6 +42,9 @@ public interface SnapshotStore {
   /** Lets the save under way continue without pauses, because writes wait for it. */
   void hurry();
 
+  /** How far the work in progress has got. */
+  Progress progress();
+
   /** Deletes the older snapshot, and the value files that nothing refers to any more. */
   void trim();
 
@@ -82,6 +85,19 @@ public interface SnapshotStore {
 
     /** Does one step, and then calls back on any thread. */
     void next(Consumer<Boolean> hasMore);
+  }
+
+  /** The approximate bytes that each kind of work has handled; 0 if none of that kind runs. */
+  record Progress(long savedBytes, long receivedBytes, long loadedBytes) {
+    public static final Progress NONE = new Progress(0, 0, 0);
+
+    /** The larger amount of each kind. */
+    public Progress max(Progress other) {
+      return new Progress(
+          Math.max(savedBytes, other.savedBytes),
+          Math.max(receivedBytes, other.receivedBytes),
+          Math.max(loadedBytes, other.loadedBytes));
+    }
   }
 
   /** The outcome of {@link #save}. */

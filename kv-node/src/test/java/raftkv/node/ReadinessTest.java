@@ -291,7 +291,8 @@ final class ReadinessTest extends MemberCluster {
     network.loses = (from, message) -> carriesEntries(message, follower.id);
     await(leader().write("x=1"));
 
-    assertThat(millisUntil(() -> !losses.isEmpty())).isEqualTo(60_000);
+    pass(25_000);
+    assertThat(losses).isEmpty();
     assertThat(follower.status().isReady()).isFalse();
 
     cutOff(follower);
@@ -299,13 +300,13 @@ final class ReadinessTest extends MemberCluster {
   }
 
   @Test
-  void aLeaderWhoseDiskHangsKeepsContact() {
+  void aLeaderWhoseDiskHangsKeepsContactForHalfAMinute() {
     formReady();
     KvNode former = leader();
     List<Contact> losses = lossesOf(former);
     hang(former.id.value());
 
-    assertThat(millisUntil(() -> !losses.isEmpty())).isEqualTo(60_000);
+    assertThat(millisUntil(() -> !losses.isEmpty())).isBetween(30_000L, 40_000L);
     assertThat(former.status().isReady()).isFalse();
   }
 

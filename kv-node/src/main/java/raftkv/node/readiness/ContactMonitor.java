@@ -21,6 +21,10 @@ import raftkv.raft.NodeId;
  *   the whole cluster is slow
  * </pre>
  *
+ * <p>A node that is {@linkplain ProgressMonitor stuck} would keep its watches silent and its lock
+ * waiters queued indefinitely. For it, appends and heartbeats count only while no other voter is
+ * ready.
+ *
  * <p>Contact is lost 4.5 s after the newest evidence, or later with election timeouts above 2 s.
  * That outlasts an election with a split vote, and lets the client port close first. It also leaves
  * a client 2 s to renew a lease of 10 s elsewhere. Pauses of the process do not count. Owned by the

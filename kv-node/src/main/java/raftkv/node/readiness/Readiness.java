@@ -43,6 +43,7 @@ public final class Readiness {
   private final ReadRouter reads;
   private final DiskWatch disk;
   private final ContactMonitor contact;
+  private final ProgressMonitor progress;
   private final ReadyVoters voters = new ReadyVoters();
   private final PortRule rule = new PortRule();
   private @Nullable ClientListener port;
@@ -56,6 +57,7 @@ public final class Readiness {
     this.reads = reads;
     this.disk = disk;
     this.contact = new ContactMonitor(context, ports.transport());
+    this.progress = new ProgressMonitor(context, ports.snapshots());
   }
 
   /** Called once, before the first turn. */
@@ -63,6 +65,7 @@ public final class Readiness {
     port = listener;
     heartbeatNanos = context.now();
     contact.record(context.awakeNanos());
+    progress.record();
     context.deadlines.at(context.now(), this::probe);
   }
 
@@ -70,12 +73,14 @@ public final class Readiness {
     long untilNanos = context.now() + WINDOW_NANOS;
     long beganNanos = context.awakeNanos();
     contact.sampleQuorum();
+    progress.sample();
     reads.probe(
         untilNanos,
         outcome -> {
           if (outcome.isDone()) {
             servesUntilNanos = Math.max(servesUntilNanos, untilNanos);
             contact.record(beganNanos);
+            progress.record();
             hasServed = true;
             context.lag.onCaughtUp();
           }
@@ -158,7 +163,7 @@ public final class Readiness {
     if (isHeartbeat(message.envelope())) {
       heartbeatNanos = now;
       voters.heard(peer, message.isVoterReady(), now + STATEMENT_NANOS);
-      if (!hasServed || !voters.anyBut(context.self(), now)) {
+      if ((!hasServed && !progress.isStuck()) || !voters.anyBut(context.self(), now)) {
         contact.record(context.awakeNanos());
       }
     } else if (message.envelope().message() instanceof RaftMessage.PreVoteReply) {
@@ -169,7 +174,9 @@ public final class Readiness {
 
   /** Called for an append from this node's leader, or a part of one. */
   public void onLeaderHeard(NodeId leader) {
-    contact.onLeaderHeard(leader);
+    if (!progress.isStuck()) {
+      contact.onLeaderHeard(leader);
+    }
   }
 
   /** Such a reply is all that a node hears if only its link to the leader is cut. */

@@ -52,6 +52,9 @@ public final class FileSnapshotStore implements SnapshotStore {
 
   private volatile boolean hurried;
 
+  private final AtomicLong savedBytes = new AtomicLong();
+  private volatile long loadedBytes;
+
   private @Nullable SnapshotReceiver incoming;
 
   /**
@@ -124,6 +127,12 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public Progress progress() {
+    return new Progress(
+        savedBytes.get(), incoming == null ? 0 : incoming.progressBytes(), loadedBytes);
+  }
+
+  @Override
   public void trim() {
     worker.execute(() -> prune(1));
   }
@@ -188,9 +197,7 @@ public final class FileSnapshotStore implements SnapshotStore {
           try (SnapshotFileReader reading =
               new SnapshotFileReader(
                   disk.open(name), new SnapshotParser(readers.building().get()))) {
-            StateImage image = reading.verify().image();
-
-            loaded.accept(image);
+            loaded.accept(read(reading));
             prune(KEPT);
           } catch (IOException | DamagedSnapshot e) {
             if (e instanceof IOException error && Shortages.of(error) != null) {
@@ -204,6 +211,19 @@ public final class FileSnapshotStore implements SnapshotStore {
             }
           }
         });
+  }
+
+  private StateImage read(SnapshotFileReader file) throws IOException, DamagedSnapshot {
+    try {
+      SnapshotParser.Verified verified = null;
+      while (verified == null) {
+        verified = file.step();
+        loadedBytes = file.offset();
+      }
+      return verified.image();
+    } finally {
+      loadedBytes = 0;
+    }
   }
 
   private void begin(StateCapture capture, long term, Consumer<Saved> done) {
@@ -221,6 +241,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   private void step(SnapshotSaver job, Consumer<Saved> done) {
     Saved saved = job.step();
     if (saved == null) {
+      savedBytes.addAndGet(SnapshotSaver.STEP_BYTES);
       values.space().setInUseBytes(job.reserveInUseBytes());
       Runnable next = () -> worker.execute(() -> step(job, done));
       if (hurried) {
@@ -254,6 +275,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   private void end(Saved saved, Consumer<Saved> done) {
     values.space().setInUseBytes(0);
     values.space().refresh();
+    savedBytes.set(0);
     saving = false;
     done.accept(saved);
   }

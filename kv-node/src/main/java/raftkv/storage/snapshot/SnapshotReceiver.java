@@ -24,8 +24,8 @@ import raftkv.storage.values.ValueFiles;
 
 /**
  * Receives a snapshot from a peer: verifies each piece, and writes it to a checkpoint and value
- * files, in bounded memory. The loop calls the methods of the interface; all fields belong to the
- * worker.
+ * files, in bounded memory. The loop calls the methods of the interface; only the worker writes the
+ * fields.
  */
 final class SnapshotReceiver implements Incoming {
   /** Called when the file is complete and has its final name. */
@@ -47,6 +47,7 @@ final class SnapshotReceiver implements Incoming {
 
   private @Nullable CheckpointWriter output;
   private long receivedBytes;
+  private volatile long progressBytes;
   private Received.@Nullable Refused refusal;
   private Consumer<Received.Refused> whenRefused = refused -> {};
   private @Nullable StorageFailure failure;
@@ -119,6 +120,11 @@ final class SnapshotReceiver implements Incoming {
     worker.execute(this::drop);
   }
 
+  /** The bytes that were stored so far; 0 after the end. Can be called from any thread. */
+  long progressBytes() {
+    return progressBytes;
+  }
+
   private void write(Bytes piece) {
     SnapshotParser reading = parser;
     if (reading == null || refusal != null || failure != null) {
@@ -131,6 +137,7 @@ final class SnapshotReceiver implements Incoming {
         Check.present(output, "a parser has an output").beginPiece();
         reading.take(piece);
         receivedBytes += piece.length();
+        progressBytes = receivedBytes;
       }
     } catch (DamagedSnapshot damaged) {
       refusal = new Received.Refused("the received data is damaged " + damaged.getMessage());
@@ -199,6 +206,7 @@ final class SnapshotReceiver implements Incoming {
   }
 
   private void drop() {
+    progressBytes = 0;
     if (parser != null) {
       parser = null;
       QuietCleanup.close(output);

@@ -87,6 +87,11 @@ final class ObservedSnapshotStore implements SnapshotStore {
   }
 
   @Override
+  public Progress progress() {
+    return store.progress();
+  }
+
+  @Override
   public void trim() {
     store.trim();
   }
