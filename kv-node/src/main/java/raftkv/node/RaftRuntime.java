@@ -521,6 +521,9 @@ public final class RaftRuntime {
     long startNanos = loop.nowNanos();
     long last = 0;
     for (LogEntry entry : committed) {
+      if (context.state.isApplyPaused()) {
+        break;
+      }
       if (last > 0 && loop.nowNanos() - startNanos >= MAX_APPLY_NANOS) {
         context.setApplyLags(true);
         break;

@@ -135,6 +135,9 @@ final class StatusReport {
     if (service == NodeStatus.Service.CLOSED) {
       return new Condition(Kind.PORT_CLOSED);
     }
+    if (context.state.awaitsCheckpoint()) {
+      return new Condition(Kind.CHECKPOINT_WAIT);
+    }
     if (context.lag.holdsStaleReads() || context.lag.isBehind(ports.machine().appliedIndex())) {
       return NodeState.CATCHING_UP;
     }

@@ -40,6 +40,8 @@ public record Condition(Kind kind, String detail) {
     RECOVERING("recovering"),
     /** Apply has waited too long for a value. */
     WAITING_FOR_VALUE("waiting for a value"),
+    /** Apply is paused, because the heap has no room for more changes beside a checkpoint. */
+    CHECKPOINT_WAIT("waiting for a checkpoint"),
     /** Two replicas differ, and it is not known which one is right. */
     DIVERGED("diverged"),
     /** The node is fenced, but must not say so until the fence is durable. */
@@ -135,6 +137,7 @@ public record Condition(Kind kind, String detail) {
     return isServing()
         || lacksLeader()
         || kind == Kind.READS_TIME_OUT
+        || kind == Kind.CHECKPOINT_WAIT
         || kind == Kind.PORT_CLOSED
         || kind == Kind.DISK_HANGS;
   }

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.node.contract.Condition;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Stale;
 import raftkv.node.turn.IndexWaiters;
@@ -303,6 +304,9 @@ public final class ReadRouter {
     }
     if (stale != null) {
       return Outcome.refused(Refusal.futureIndex(awaited, machine.appliedIndex()));
+    }
+    if (context.state.awaitsCheckpoint()) {
+      return Outcome.refused(new Condition(Condition.Kind.CHECKPOINT_WAIT).refusal());
     }
     return Outcome.refused(
         context.lag.isCatchingUpAfterStart()

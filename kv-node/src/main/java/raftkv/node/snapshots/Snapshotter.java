@@ -43,17 +43,9 @@ import raftkv.raft.NodeId;
 public final class Snapshotter {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
 
-  /** The heap that a log entry allocates besides its keys, such as a session or a lease. */
-  private static final int ENTRY_BYTES = 150;
-
   /** A captured state that waits for confirmation or is being written. */
   private record Captured(
-      StateCapture state,
-      LogPosition position,
-      long appliedBytes,
-      long heapBytes,
-      long allocatedBytes,
-      long sinceNanos) {}
+      StateCapture state, LogPosition position, long appliedBytes, long sinceNanos) {}
 
   final DeleteSharing deletes;
 
@@ -62,6 +54,7 @@ public final class Snapshotter {
   private final ReplicaCheck replicas;
   private final LogRetention retention;
   private final Consumer<Saved> completions;
+  private final PinnedHeap pinned;
 
   /** Requests of operators that wait for a snapshot. */
   private final PendingRequests<SnapshotFile, PendingRequest<SnapshotFile>> waiters;
@@ -112,6 +105,7 @@ public final class Snapshotter {
     this.replicas = replicas;
     this.retention = retention;
     this.completions = completions;
+    this.pinned = new PinnedHeap(context, ports.machine());
     this.waiters = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
   }
 
@@ -122,24 +116,12 @@ public final class Snapshotter {
 
   /** Whether writes have to wait for the next snapshot, because the heap could overflow. */
   public boolean isOverdue() {
-    return heapPressure() > 1;
+    return heapPressure() > PinnedHeap.HOLD_WRITES;
   }
 
   /** The used fraction of the heap that the next snapshot will release. */
   private double heapPressure() {
-    if (!writesCheckpoints()) {
-      return (double) logBytes() / legacy().overloadBytes();
-    }
-    Captured captured = saving == null ? unconfirmed : saving;
-    return captured == null ? 0 : (double) pinnedBy(captured) / policy().captureBytes(stateBytes());
-  }
-
-  /** The heap that only the capture keeps alive: at most what later writes have allocated. */
-  private long pinnedBy(Captured captured) {
-    long allocated =
-        Math.max(0, ports.machine().allocatedBytes() - captured.allocatedBytes())
-            + (applied.index() - captured.position().index()) * ENTRY_BYTES;
-    return Math.min(allocated, captured.heapBytes());
+    return writesCheckpoints() ? pinned.pressure() : (double) logBytes() / legacy().overloadBytes();
   }
 
   private boolean writesCheckpoints() {
@@ -206,6 +188,7 @@ public final class Snapshotter {
     if (applied.index() % policy().interval() == 0 && isDue()) {
       maybeCapture();
     }
+    pinned.checkPause();
   }
 
   /** The growth of the applied log since the last checkpoint; the next one is due at 1. */
@@ -247,15 +230,18 @@ public final class Snapshotter {
       maybeCapture();
     }
     maybeSave();
+    pinned.checkPause();
     if (saving != null
-        && (heapPressure() > 0.75 || context.state.isDiskFull() || mustReplaceDamage())) {
+        && (heapPressure() > PinnedHeap.HURRY
+            || context.state.isDiskFull()
+            || mustReplaceDamage())) {
       ports.snapshots().hurry();
     }
     retention.check();
   }
 
   private LegacySchedule legacy() {
-    return new LegacySchedule(policy(), newestBytes(), rank(), stateBytes());
+    return new LegacySchedule(policy(), newestBytes(), rank(), pinned.stateBytes());
   }
 
   private SnapshotPolicy policy() {
@@ -265,12 +251,6 @@ public final class Snapshotter {
   private long newestBytes() {
     SnapshotFile newest = ports.snapshots().newest();
     return newest == null ? 0 : newest.sizeBytes();
-  }
-
-  /** Deleting keys frees no heap while a capture still refers to them. */
-  private long stateBytes() {
-    Captured captured = saving == null ? unconfirmed : saving;
-    return Math.max(ports.machine().heapBytes(), captured == null ? 0 : captured.heapBytes());
   }
 
   /**
@@ -304,13 +284,8 @@ public final class Snapshotter {
     // Otherwise the checkpoint would copy the newest values out of the log.
     ports.machine().valueCache().place(ports.log()::locate);
     unconfirmed =
-        new Captured(
-            ports.machine().captureState(),
-            applied,
-            appliedBytes,
-            ports.machine().heapBytes(),
-            ports.machine().allocatedBytes(),
-            context.now());
+        new Captured(ports.machine().captureState(), applied, appliedBytes, context.now());
+    pinned.pin();
     replicas.askFor(applied.index());
     context.deadlines.at(context.now() + policy().confirmNanos(), this::maybeGiveUp);
   }
@@ -319,12 +294,17 @@ public final class Snapshotter {
   private void maybeGiveUp() {
     if (unconfirmed != null
         && context.now() - unconfirmed.sinceNanos() >= policy().confirmNanos()) {
-      unconfirmed = null;
+      dropCapture();
       notBeforeNanos = context.now() + policy().retryNanos();
       wanted = true;
       obstacle = "waiting for a majority to confirm the state's hash";
       context.deadlines.at(notBeforeNanos, () -> {});
     }
+  }
+
+  private void dropCapture() {
+    unconfirmed = null;
+    pinned.release();
   }
 
   private void maybeSave() {
@@ -333,7 +313,7 @@ public final class Snapshotter {
       return;
     }
     if (!context.state.mayGiveResults()) {
-      unconfirmed = null;
+      dropCapture();
     } else if (replicas.isConfirmed(captured.state().index(), captured.state().hash())) {
       unconfirmed = null;
       deletes.store();
@@ -347,6 +327,7 @@ public final class Snapshotter {
   void onSaved(Saved saved) {
     Captured captured = saving;
     saving = null;
+    pinned.release();
     if (captured == null) {
       throw new IllegalStateException("a snapshot was saved without a captured state");
     }
@@ -396,18 +377,23 @@ public final class Snapshotter {
     waiters.finishAll(Outcome.of(file));
   }
 
-  /** Prevents new snapshots until {@link #release}. Returns false if one is being written. */
+  /**
+   * Prevents new snapshots until {@link #release}, and lets the caller keep a capture of the
+   * present state for that long. Returns false if a snapshot is being written.
+   */
   boolean hold() {
     if (saving != null) {
       return false;
     }
     unconfirmed = null;
     held = true;
+    pinned.pin();
     return true;
   }
 
   void release() {
     held = false;
+    pinned.release();
   }
 
   /** Refuses waiting requests because this replica is fenced or in doubt. */
@@ -425,7 +411,7 @@ public final class Snapshotter {
     rewriteFrom = 0;
     neededIndex = position.index();
     coveredBytes = appliedBytes;
-    unconfirmed = null;
+    dropCapture();
     SnapshotFile newest = ports.snapshots().newest();
     boolean isOf = newest != null && newest.meta().lastIncluded().equals(position);
     retention.coveredBy(isOf ? newest : null);

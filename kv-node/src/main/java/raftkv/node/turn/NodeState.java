@@ -67,6 +67,14 @@ public final class NodeState {
     HASH
   }
 
+  /** Whether apply is paused until a checkpoint has released the old entries that it keeps. */
+  public enum CheckpointWait {
+    NONE,
+    /** A leader's pause has only just begun. */
+    WHILE_LEADING,
+    AVOIDS_LEADING
+  }
+
   private interface State {
     /** Null if the node is not in this state. */
     @Nullable Condition condition();
@@ -84,6 +92,7 @@ public final class NodeState {
   private @Nullable Fence doubt;
   private boolean awaitsValues;
   private boolean awaitsSnapshot;
+  private CheckpointWait checkpointWait = CheckpointWait.NONE;
   private boolean loadsState;
   private boolean applyStalls;
   private boolean diskHangs;
@@ -113,6 +122,7 @@ public final class NodeState {
     row(when(() -> applyStalls, Kind.WAITING_FOR_VALUE), LEAD, STATUS);
     row(() -> awaitsReadIndex ? PARTIAL : null, SERVE, HASH);
     row(when(() -> loadsState, Kind.RECOVERING), LEAD);
+    row(when(() -> checkpointWait == CheckpointWait.AVOIDS_LEADING, Kind.CHECKPOINT_WAIT), LEAD);
     row(when(() -> diskHangs, Kind.DISK_HANGS), LEAD);
     row(() -> shortage == null ? null : Condition.of(shortage), LEAD, STORE);
   }
@@ -300,6 +310,17 @@ public final class NodeState {
     }
   }
 
+  public boolean awaitsCheckpoint() {
+    return checkpointWait != CheckpointWait.NONE;
+  }
+
+  public void setCheckpointWait(CheckpointWait wait) {
+    if (wait != checkpointWait) {
+      checkpointWait = wait;
+      onPauseChanged();
+    }
+  }
+
   /** Whether the state was released, and a worker loads that of a snapshot. */
   public boolean loadsState() {
     return loadsState;
@@ -329,7 +350,7 @@ public final class NodeState {
   }
 
   public boolean isApplyPaused() {
-    return awaitsValues || awaitsSnapshot || loadsState;
+    return awaitsValues || awaitsSnapshot || awaitsCheckpoint() || loadsState;
   }
 
   /** Called at the beginning of each turn. */

@@ -35,8 +35,14 @@ public record SnapshotPolicy(
     Checkpoints checkpoints) {
   /**
    * A checkpoint is due after {@code growth} times its last size in log, at least {@code minBytes}.
+   *
+   * @param maxPinnedBytes lowers {@link #captureBytes}, so that a tiny state can reach it
    */
-  public record Checkpoints(long minBytes, int growth) {}
+  public record Checkpoints(long minBytes, int growth, long maxPinnedBytes) {
+    public Checkpoints(long minBytes, int growth) {
+      this(minBytes, growth, Long.MAX_VALUE);
+    }
+  }
 
   private static final long SECOND = 1_000_000_000L;
   private static final int GROWTH = 2;
@@ -128,6 +134,7 @@ public record SnapshotPolicy(
 
   /** The heap for replaced entries that a capture still refers to. */
   public long captureBytes(long stateBytes) {
-    return MemoryPlan.checkpointBacklog(heapBytes, stateBytes);
+    return Math.min(
+        checkpoints.maxPinnedBytes(), MemoryPlan.checkpointBacklog(heapBytes, stateBytes));
   }
 }

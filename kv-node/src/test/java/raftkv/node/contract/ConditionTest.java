@@ -28,6 +28,7 @@ class ConditionTest {
           recovering                                  | RECOVERING         | false
           recovering: entries 3 are lost: node 2 ...  | RECOVERING         | false
           waiting for a value                         | WAITING_FOR_VALUE  | false
+          waiting for a checkpoint                    | CHECKPOINT_WAIT    | false
           diverged                                    | DIVERGED           | false
           comparing its state                         | COMPARING          | false
           fenced                                      | FENCED             | false

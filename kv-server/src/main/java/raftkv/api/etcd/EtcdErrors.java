@@ -174,6 +174,7 @@ enum EtcdErrors {
     return switch (Condition.parse(refusal.details().getOrDefault("waits_for", "")).kind()) {
       case RECOVERING, FORMING, NEW_DATA -> STARTING.status(refusal);
       case JOINING, REMOVED, SUSPENDED, STOPPING -> STOPPED.status(refusal);
+      case CHECKPOINT_WAIT -> TIMED_OUT.status(refusal);
       // The cause is in the call, not in the node's condition.
       case UNKNOWN -> inOurWords(Code.UNAVAILABLE, refusal);
       default -> NO_LEADER.status(refusal);

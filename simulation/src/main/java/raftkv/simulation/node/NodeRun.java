@@ -54,6 +54,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   private final RandomGenerator random;
   private final int newestLevel;
   private final Listener listener;
+  private final HeapChecker heap;
   private final Map<Job, List<SimThread>> threads = new EnumMap<>(Job.class);
   private int poolTasks;
   private @Nullable DataDirectory directory;
@@ -95,6 +96,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
     this.random = new Xoshiro256(seed);
     this.newestLevel = newestLevel;
     this.listener = listener;
+    this.heap = new HeapChecker(environment);
     for (Job job : Job.values()) {
       long taskNanos = job == Job.READ ? 2 * Timeline.MILLI : 2 * Timeline.MICRO;
       threads.put(
@@ -272,7 +274,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
 
   @Override
   public StateMachine machine(KvStateMachine machine) {
-    observedMachine = new ObservedStateMachine(machine, newestLevel, environment);
+    observedMachine = new ObservedStateMachine(machine, newestLevel, environment, heap);
     return observedMachine;
   }
 
@@ -288,7 +290,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
 
   @Override
   public SnapshotStore snapshots(SnapshotStore snapshots) {
-    return new ObservedSnapshotStore(snapshots, environment, lifetime);
+    return new ObservedSnapshotStore(snapshots, environment, lifetime, heap);
   }
 
   @Override

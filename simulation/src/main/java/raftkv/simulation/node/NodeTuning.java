@@ -107,6 +107,6 @@ public record NodeTuning(
                 snapshotInterval,
                 SnapshotPolicy.DEFAULT.confirmNanos(),
                 SnapshotPolicy.DEFAULT.retryNanos(),
-                new SnapshotPolicy.Checkpoints(snapshotLogBytes, 2)));
+                new SnapshotPolicy.Checkpoints(snapshotLogBytes, 2, pressure.pinnedBytes())));
   }
 }

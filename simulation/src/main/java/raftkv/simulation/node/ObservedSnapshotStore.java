@@ -21,9 +21,14 @@ final class ObservedSnapshotStore implements SnapshotStore {
   private final SnapshotStore store;
   private final NodeEnvironment environment;
   private final ProcessLifetime lifetime;
+  private final HeapChecker heap;
 
   ObservedSnapshotStore(
-      SnapshotStore store, NodeEnvironment environment, ProcessLifetime lifetime) {
+      SnapshotStore store,
+      NodeEnvironment environment,
+      ProcessLifetime lifetime,
+      HeapChecker heap) {
+    this.heap = heap;
     this.store = store;
     this.environment = environment;
     this.lifetime = lifetime;
@@ -57,6 +62,7 @@ final class ObservedSnapshotStore implements SnapshotStore {
 
   @Override
   public void save(StateCapture capture, long term, Consumer<Saved> done) {
+    heap.onSaving(capture);
     store.save(
         capture,
         term,
@@ -66,6 +72,7 @@ final class ObservedSnapshotStore implements SnapshotStore {
                   if (saved instanceof Saved.Durable durable) {
                     reportDurable(durable.file(), false);
                   }
+                  heap.onSaved();
                   done.accept(saved);
                 }));
   }

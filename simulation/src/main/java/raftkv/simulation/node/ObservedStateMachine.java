@@ -38,6 +38,7 @@ final class ObservedStateMachine implements StateMachine {
   private final NodeId node;
   private final PortObserver observer;
   private final ValueChecker values;
+  private final HeapChecker heap;
   private boolean flipPending;
 
   /**
@@ -45,12 +46,14 @@ final class ObservedStateMachine implements StateMachine {
    *
    * @param newestLevel the newest level that the node's program knows
    */
-  ObservedStateMachine(KvStateMachine machine, int newestLevel, NodeEnvironment environment) {
+  ObservedStateMachine(
+      KvStateMachine machine, int newestLevel, NodeEnvironment environment, HeapChecker heap) {
     this.machine = machine;
     this.newestLevel = newestLevel;
     this.node = environment.id();
     this.observer = environment.observer();
     this.values = environment.values();
+    this.heap = heap;
   }
 
   /**
@@ -78,6 +81,7 @@ final class ObservedStateMachine implements StateMachine {
     if (isNewer) {
       throw new StorageFailure(ExitCode.NEWER_FORMAT, "entry " + entry + " is of a newer version");
     }
+    heap.beforeApply(machine);
     Bytes answer;
     try {
       answer = machine.apply(flipPending ? flipped(entry) : entry);
@@ -85,6 +89,7 @@ final class ObservedStateMachine implements StateMachine {
       values.applyPaused(CommandCodec.decode(entry.body()));
       throw paused;
     }
+    heap.afterApply(machine);
     observer.applied(node, entry, answer, machine.hash(), machine.onlineLimits());
     return answer;
   }
@@ -124,7 +129,7 @@ final class ObservedStateMachine implements StateMachine {
 
   @Override
   public StateCapture captureState() {
-    return machine.captureState();
+    return heap.capture(machine);
   }
 
   @Override

@@ -16,9 +16,14 @@ import raftkv.simulation.time.Timeline;
  * @param uncommittedEntries the leader holds further writes back
  * @param requests the limits of the request layer
  * @param cachedLogBytes older log entries are read from the disk
+ * @param pinnedBytes the replaced entries that a checkpoint may keep; apply pauses soon after
  */
 public record Pressure(
-    int commandBytes, int uncommittedEntries, RequestLayer.Limits requests, long cachedLogBytes) {
+    int commandBytes,
+    int uncommittedEntries,
+    RequestLayer.Limits requests,
+    long cachedLogBytes,
+    long pinnedBytes) {
   private static final long AMPLE_BYTES = 1 << 30;
 
   /** Lowers no limit. */
@@ -27,6 +32,7 @@ public record Pressure(
           Integer.MAX_VALUE,
           Integer.MAX_VALUE,
           RequestLayer.Limits.of(AMPLE_BYTES, AMPLE_BYTES),
+          Long.MAX_VALUE,
           Long.MAX_VALUE);
 
   /**
@@ -45,13 +51,18 @@ public record Pressure(
             .withWatches(watches(powerOfTwo(random, 8, 15), powerOfTwo(random, 4, 14)));
     if (level == 2) {
       return new Pressure(
-          NONE.commandBytes, NONE.uncommittedEntries, requests, NONE.cachedLogBytes);
+          NONE.commandBytes,
+          NONE.uncommittedEntries,
+          requests,
+          NONE.cachedLogBytes,
+          NONE.pinnedBytes);
     }
     return new Pressure(
         sometimes(random, 200, 600, NONE.commandBytes),
         sometimes(random, 4, 16, NONE.uncommittedEntries),
         requests,
-        Xoshiro256.between(random, 0, 4) == 0 ? NONE.cachedLogBytes : powerOfTwo(random, 4, 13));
+        Xoshiro256.between(random, 0, 4) == 0 ? NONE.cachedLogBytes : powerOfTwo(random, 4, 13),
+        random.nextBoolean() ? NONE.pinnedBytes : powerOfTwo(random, 7, 12));
   }
 
   /** The production limits of entries, log cache and watch messages, scaled to this segment. */
@@ -60,7 +71,8 @@ public record Pressure(
         NONE.requests
             .withOutbound(budget(AMPLE_BYTES, segmentBytes / 64))
             .withWatches(watches(segmentBytes / 16, 64));
-    return new Pressure(segmentBytes / 4, NONE.uncommittedEntries, requests, segmentBytes);
+    return new Pressure(
+        segmentBytes / 4, NONE.uncommittedEntries, requests, segmentBytes, NONE.pinnedBytes);
   }
 
   /** Whether a few writes fill the write window. */

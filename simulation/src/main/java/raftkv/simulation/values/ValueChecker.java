@@ -82,6 +82,10 @@ public final class ValueChecker implements DiskObserver {
     return checker;
   }
 
+  public Dependencies dependencies() {
+    return shared;
+  }
+
   public DiskValues files() {
     return files;
   }

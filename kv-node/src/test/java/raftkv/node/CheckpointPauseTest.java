@@ -1,0 +1,169 @@
+package raftkv.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import raftkv.boot.Platform.Job;
+import raftkv.errors.Refusal;
+import raftkv.node.contract.ReadRequest;
+import raftkv.node.turn.NodeConfig;
+import raftkv.node.turn.SnapshotPolicy;
+import raftkv.raft.NodeId;
+import raftkv.state.model.KvValue;
+import raftkv.state.model.Put;
+
+/** Apply pauses while a checkpoint keeps too many replaced entries alive (safety rule 12.7). */
+final class CheckpointPauseTest extends ValueCluster {
+  private static final int KEYS = 100;
+  private static final int PINNED_BYTES = 8_000;
+  private static final String VALUE = "v".repeat(400);
+
+  @Override
+  NodeConfig configOf(NodeId self) {
+    SnapshotPolicy usual = SnapshotPolicy.DEFAULT;
+    return super.configOf(self)
+        .withSnapshots(
+            new SnapshotPolicy(
+                usual.minLogBytes(),
+                usual.maxLogBytes(),
+                usual.overloadLogBytes(),
+                usual.minFileBytes(),
+                usual.heapBytes(),
+                usual.interval(),
+                usual.confirmNanos(),
+                usual.retryNanos(),
+                new SnapshotPolicy.Checkpoints(usual.checkpoints().minBytes(), 2, PINNED_BYTES)));
+  }
+
+  private void startFilled() {
+    start();
+    overwrite();
+    awaitAgreement();
+  }
+
+  private void overwrite() {
+    for (String key : keys(KEYS)) {
+      write(new Put(null, key(key), KvValue.text(VALUE)));
+    }
+  }
+
+  private void beginEndlessCheckpoint(KvNode node) {
+    node.hang(Job.SNAPSHOT);
+    node.snapshot(60_000);
+    until(() -> node.status().snapshots().writing());
+  }
+
+  private NodeId leaderId() {
+    return Objects.requireNonNull(second.status().raft().leader());
+  }
+
+  @Test
+  void pausedFollowersKeepTheClusterCommittingAndCatchUpAfterTheirCheckpoints() {
+    startFilled();
+    long allocated = third.machine.allocatedBytes();
+    beginEndlessCheckpoint(second);
+    beginEndlessCheckpoint(third);
+
+    overwrite();
+
+    assertThat(third.machine.allocatedBytes() - allocated)
+        .isBetween(PINNED_BYTES / 2L, 3L * PINNED_BYTES / 2);
+    assertThat(third.status().raft().durableIndex()).isEqualTo(leader.machine.appliedIndex());
+    second.unhang(Job.SNAPSHOT);
+    third.unhang(Job.SNAPSHOT);
+    awaitAgreement();
+  }
+
+  @Test
+  void aBacklogInItsOwnLogIsAppliedOnlyUpToTheLimit() {
+    startFilled();
+    long allocated = third.machine.allocatedBytes();
+    beginEndlessCheckpoint(third);
+    third.pause();
+    overwrite();
+
+    third.resume();
+    pass(1_000);
+
+    assertThat(third.machine.allocatedBytes() - allocated).isLessThan(3L * PINNED_BYTES / 2);
+  }
+
+  @Test
+  void statusAndReadsNameTheCheckpoint() {
+    startFilled();
+    beginEndlessCheckpoint(third);
+    overwrite();
+
+    ReadOf read = third.read("k0", new ReadRequest.Linearizable(), 4_000);
+    pass(4_100);
+
+    assertThat(read.get().refusal()).isEqualTo(Refusal.notReady("waiting for a checkpoint"));
+    assertThat(third.status().condition().text()).isEqualTo("waiting for a checkpoint");
+    third.unhang(Job.SNAPSHOT);
+    until(() -> third.status().condition().isHealthy());
+  }
+
+  @Test
+  void aPausedFollowerVotesButLetsTheOtherOneLead() {
+    startFilled();
+    beginEndlessCheckpoint(second);
+    overwrite();
+    long term = second.status().raft().term();
+
+    leader.kill();
+    pass(900);
+
+    assertThat(leaderId()).isEqualTo(third.id);
+    assertThat(second.status().raft().term()).isEqualTo(term + 1);
+  }
+
+  @Test
+  void ifAllRemainingNodesArePausedOneLeadsAndServesAfterItsCheckpoint() {
+    startFilled();
+    beginEndlessCheckpoint(second);
+    beginEndlessCheckpoint(third);
+    overwrite();
+    long committed = leader.machine.appliedIndex();
+
+    leader.kill();
+    pass(5_000);
+    assertThat(leaderId()).isIn(second.id, third.id);
+    assertThat(second.machine.appliedIndex()).isLessThan(committed);
+    assertThat(third.machine.appliedIndex()).isLessThan(committed);
+
+    second.unhang(Job.SNAPSHOT);
+    pass(2_000);
+    assertThat(leaderId()).isEqualTo(second.id);
+    assertThat(await(second.submit(put("a"))).refusal()).isNull();
+  }
+
+  @Test
+  void aLeaderThatPausesHandsOverAfterASecond() {
+    startFilled();
+    beginEndlessCheckpoint(leader);
+
+    for (String key : keys(KEYS)) {
+      leader.submit(new Put(null, key(key), KvValue.text(VALUE)));
+    }
+    pass(900);
+    assertThat(leader.machine.appliedIndex()).isLessThan(second.machine.appliedIndex());
+    assertThat(leaderId()).isEqualTo(leader.id);
+
+    pass(400);
+    assertThat(leaderId()).isNotEqualTo(leader.id);
+  }
+
+  @Test
+  void aFailedCheckpointEndsThePause() {
+    startFilled();
+    beginEndlessCheckpoint(third);
+    overwrite();
+
+    third.rejectSnapshots();
+    third.unhang(Job.SNAPSHOT);
+
+    awaitAgreement();
+    assertThat(third.probe.taken).isZero();
+  }
+}
