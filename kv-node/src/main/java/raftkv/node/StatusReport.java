@@ -81,7 +81,8 @@ final class StatusReport {
         monitors.turns.status(),
         monitors.limits.status(),
         monitors.values.status(),
-        list.configuration());
+        list.configuration(),
+        members.wouldFormSecondCluster());
   }
 
   /** Raises the level of the state as soon as all programs know it. */

@@ -35,7 +35,7 @@ final class JoinTest extends MemberCluster {
 
   @Test
   void growsFromOneToFiveAndEndsWithoutAFounder() {
-    form(1);
+    formToGrow();
     write(node(1), put("first"));
     IntStream.rangeClosed(2, 5)
         .mapToObj(this::startJoiner)
@@ -55,7 +55,7 @@ final class JoinTest extends MemberCluster {
 
   @Test
   void aJoinerNeverFormsAClusterAndSendsClientsAway() {
-    found(1);
+    foundToGrow();
     KvNode joiner = startJoiner(2);
     pass(5_000);
 
@@ -139,7 +139,7 @@ final class JoinTest extends MemberCluster {
 
   @Test
   void aRemoteNodeCannotJoinAClusterOnLoopback() {
-    found(1);
+    foundToGrow();
     node(1).address = "127.0.0.1:9001";
     network.aliases.put(address(1), "127.0.0.1:9001");
     node(1).start();
@@ -261,7 +261,7 @@ final class JoinTest extends MemberCluster {
 
   @Test
   void aWipedSoleFounderRejoinsInsteadOfForming() {
-    form(1);
+    formToGrow();
     joinAsVoter(2);
     joinAsVoter(3);
     write(node(1), put("kept"));

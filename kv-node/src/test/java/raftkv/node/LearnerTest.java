@@ -115,7 +115,7 @@ final class LearnerTest extends MemberCluster {
   @Test
   void aReplicasFullDiskDropsNoHistoryUntilItIsPromoted() {
     tuning = config -> config.withSnapshots(config.snapshots().withinHeap(1L << 30));
-    form(1);
+    formToGrow();
     KvNode replica = joinAsReplica(2);
     Put large = new Put(null, ValueCluster.key("key"), KvValue.text("v".repeat(60_000)));
     long oldest = node(1).machine.history().oldest;

@@ -321,7 +321,7 @@ final class MemberChangeTest extends MemberCluster {
 
   @Test
   void aLoneNodeAcceptsAChangeRightAfterItsStart() {
-    found(1);
+    foundToGrow();
     KvNode second = startIdle(2, address(2));
     node(1).start();
     node(1).submit(put("first"));

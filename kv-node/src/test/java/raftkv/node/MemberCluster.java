@@ -80,6 +80,19 @@ abstract class MemberCluster extends KvCluster {
     lead(node(1));
   }
 
+  /** Creates a sole founder that may grow. As in the Helm chart, it has a Service to ask. */
+  void foundToGrow() {
+    found(1);
+    JoinSettings join = new JoinSettings(List.of("service:9001"), address(1), false, false);
+    node(1).tuning = config -> config.withJoin(join);
+  }
+
+  void formToGrow() {
+    foundToGrow();
+    node(1).start();
+    lead(node(1));
+  }
+
   KvNode create(int value) {
     KvNode node = new KvNode(this, id(value));
     nodes.add(node);

@@ -30,7 +30,7 @@ final class RepairSourcesTest extends MemberCluster {
 
   @Test
   void aSoleFounderAsksTheNodesThatJoinedLater() {
-    form(1);
+    formToGrow();
     assertThat(RepairSources.exist(configOf(id(1)), null, damage(logOf(node(1)), 2))).isFalse();
     start(node(1));
     joinAsVoter(2);

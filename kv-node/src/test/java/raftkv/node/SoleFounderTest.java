@@ -1,18 +1,83 @@
 package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.errors.Refusal.Reason.MEMBER_UNFIT;
 
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.node.contract.MemberRequest.Add;
+import raftkv.node.contract.MemberRequest.Promote;
 import raftkv.node.contract.MemberRole;
 import raftkv.node.turn.JoinSettings;
 
 /** A cluster that grows from one node (safety rule 13.24). */
 final class SoleFounderTest extends MemberCluster {
+  private static final String REMEDY = "restart it with --join-required " + address(2);
+
+  @Test
+  void itGetsNoSecondVoterUntilItCanRejoin() {
+    form(1);
+    write(node(1), put("kept"));
+    KvNode second = startJoiner(2);
+    awaitCondition(second, REMEDY);
+    assertThat(refused(new Add(id(2), address(2), false, true), MEMBER_UNFIT).sentence())
+        .contains(REMEDY);
+    assertThat(roles()).containsExactly("1 voter");
+
+    requireAllThree(node(1)).restart();
+    awaitRole(second, MemberRole.VOTER);
+    joinAsVoter(3);
+    assertThat(node(1).status().wouldFormSecondCluster()).isFalse();
+    node(1).kill();
+
+    KvNode wiped = awaitRole(start(requireAllThree(create(1))), MemberRole.VOTER);
+    assertThat(wiped.machine.get(ValueCluster.key("kept"))).isNotNull();
+  }
+
+  @Test
+  void itsOwnAddressIsNoWayBack() {
+    found(1);
+    List<String> own = List.of(address(1));
+    node(1).tuning = config -> config.withJoin(new JoinSettings(own, "clients:9001", false, false));
+    lead(start(node(1)));
+
+    awaitCondition(startJoiner(2), REMEDY);
+  }
+
+  @Test
+  void itTakesAReplicaButDoesNotPromoteIt() {
+    form(1);
+    joinAsReplica(2);
+
+    assertThat(refused(new Promote(id(2), false), MEMBER_UNFIT).sentence()).contains(REMEDY);
+    assertThat(node(1).status().wouldFormSecondCluster()).isFalse();
+  }
+
+  @Test
+  void oneThatHasVotersAlreadyStartsAndWarns() {
+    formToGrow();
+    joinAsVoter(2);
+
+    node(1).tuning = UnaryOperator.identity();
+    List<String> warnings =
+        warningsDuring(
+            () -> {
+              node(1).restart();
+              lead(node(1));
+            });
+
+    assertThat(warnings).anyMatch(line -> line.contains("would form a second cluster"));
+    assertThat(node(1).status().wouldFormSecondCluster()).isTrue();
+    assertThat(node(2).status().wouldFormSecondCluster()).isFalse();
+    // Refusing the third would leave a cluster that tolerates no failure.
+    assertServes(joinAsVoter(3));
+  }
+
   @Test
   void aWipedSoleFounderWaitsForRequiredNodesAndRejoins() {
-    form(1);
+    formToGrow();
     List<KvNode> others = List.of(joinAsVoter(2), joinAsVoter(3));
     write(node(1), put("kept"));
     pass(200);
@@ -52,7 +117,7 @@ final class SoleFounderTest extends MemberCluster {
     List<String> warnings =
         warningsDuring(
             () -> {
-              form(1);
+              formToGrow();
               joinAsVoter(2);
               joinAsVoter(3);
             });

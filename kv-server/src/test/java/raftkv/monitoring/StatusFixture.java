@@ -92,7 +92,8 @@ final class StatusFixture {
         new NodeStatus.TurnStatus(0, 0, 0, 0),
         new NodeStatus.StoreStatus(1_000, 1, false, 0),
         NodeStatus.ValueStatus.UNKNOWN,
-        new ConfigurationStatus(42, voters, spareVoters, changeBlocker, removed));
+        new ConfigurationStatus(42, voters, spareVoters, changeBlocker, removed),
+        false);
   }
 
   /** The index takes a tenth of its limit, for 5,000 bytes of data. */

@@ -151,6 +151,7 @@ class StatusPageTest {
             certificateEndMillis,
             BackupStatus.NONE,
             false,
+            false,
             true);
     return new MemberHealth(
         new NodeId(id), "kv" + id + ":9001", VOTER, id == 2, CONNECTED, report, 7L);

@@ -45,7 +45,7 @@ final class JoinedServerTest {
     join();
     awaitHealth(2, "not serving: joining: no response from 127.0.0.1:" + cluster.port(1));
 
-    cluster.startNode(1);
+    found();
     awaitHealth(2, "serving");
 
     ReflectionClient.of(cluster, 1).call("kv.v1.ClusterService/RemoveMember", "{\"nodeId\":2}");
@@ -55,7 +55,7 @@ final class JoinedServerTest {
   /** Safety rules 13.18 and 13.20: only the data names the other member. */
   @Test
   void grownClusterRestartsAndRepairsALogWithoutPeersOrJoin() throws Exception {
-    cluster.startNode(1);
+    found();
     join();
     awaitHealth(2, "serving");
     put();
@@ -71,6 +71,25 @@ final class JoinedServerTest {
   }
 
   @Test
+  void everyMemberWarnsOfAFounderThatCannotRejoin() throws Exception {
+    found();
+    join();
+    awaitHealth(2, "serving");
+    cluster.stop(1);
+
+    cluster.startNode(1);
+
+    ReflectionClient other = ReflectionClient.of(cluster, 2);
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(
+            () ->
+                assertThat(other.call("kv.v1.ClusterService/Health", "{}"))
+                    .contains("HEALTH_STATE_HEALTHY", "founder_cannot_rejoin")
+                    .contains("--join-required 127.0.0.1:" + cluster.port(2)));
+  }
+
+  @Test
   void damagedLogOfAClusterThatNeverGrewEndsTheStart() throws Exception {
     cluster.startNode(1);
     put();
@@ -80,6 +99,10 @@ final class JoinedServerTest {
     StorageFailure failure = catchThrowableOfType(StorageFailure.class, () -> cluster.startNode(1));
 
     assertThat(failure.exitCode()).isEqualTo(ExitCode.DAMAGED);
+  }
+
+  private void found() {
+    cluster.startNode(1, "--peers", "" + cluster.port(1), "--join", "" + cluster.port(2));
   }
 
   private void join() {

@@ -1,5 +1,6 @@
 package raftkv.simulation;
 
+import java.util.List;
 import java.util.random.RandomGenerator;
 import raftkv.raft.NodeId;
 import raftkv.raft.Xoshiro256;
@@ -29,6 +30,10 @@ record MemberPlan(int machines, int founders, boolean foundersJoin) {
       return Launch.joiner(Launch.firstAddress(node), false, false);
     }
     Launch launch = Launch.founder(node, founders);
+    if (founders == 1 && machines > 1) {
+      // It would refuse to grow without another address to ask.
+      return launch.joining(List.of(Launch.firstAddress(new NodeId(2))));
+    }
     return foundersJoin
         ? launch.joining(launch.founders().stream().map(Launch::firstAddress).toList())
         : launch;

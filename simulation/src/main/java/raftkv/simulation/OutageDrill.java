@@ -206,6 +206,7 @@ final class OutageDrill {
         0,
         BackupStatus.NONE,
         false,
+        status.wouldFormSecondCluster(),
         status.isReady());
   }
 

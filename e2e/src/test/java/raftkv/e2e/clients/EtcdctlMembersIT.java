@@ -43,8 +43,14 @@ class EtcdctlMembersIT {
     cluster.startAll();
     cluster.awaitNewestLevel();
     write();
-    add(2, 3);
-    add(4);
+    List<NodeProcess> others = Stream.of(2, 3).map(cluster::newNode).toList();
+    Etcdctl etcdctl = new Etcdctl(cluster.endpoints(), directory);
+    assertThat(etcdctl.call("", "member", "add", "node2", peerUrls(others.get(0))).err())
+        .contains("restart it with --join-required ", ":" + others.get(0).port());
+    cluster.node(1).restartToGrow(others);
+    cluster.awaitHealthy();
+    add(others);
+    add(List.of(cluster.newNode(4)));
     addAsLearnerAndPromote(5);
     replace(cluster.node(3));
     assertThat(cluster.awaitLeader().id()).isEqualTo(1);
@@ -59,8 +65,7 @@ class EtcdctlMembersIT {
   }
 
   /** As with etcd, members are added before their nodes start. */
-  private void add(Integer... ids) {
-    List<NodeProcess> nodes = Stream.of(ids).map(cluster::newNode).toList();
+  private void add(List<NodeProcess> nodes) {
     nodes.forEach(this::announce);
     write();
     nodes.forEach(cluster::join);

@@ -117,6 +117,15 @@ public final class NodeProcess {
     start();
   }
 
+  /** Restarts a single node with {@code --join-required}, so that these may become voters. */
+  public void restartToGrow(List<NodeProcess> voters) {
+    terminate();
+    exitCode();
+    List<String> addresses = voters.stream().map(NodeProcess::memberEndpoint).toList();
+    clusterOptions = List.of("--join-required", String.join(",", addresses));
+    start();
+  }
+
   /** Replaces the value of {@code --peers}, from the next start on. */
   public void usePeers(String peers) {
     clusterOptions = List.of("--peers", peers);

@@ -85,6 +85,8 @@ class MembersRunIT {
   private void run(String reportFile) throws Exception {
     cluster.startAll();
     cluster.awaitNewestLevel();
+    cluster.node(1).restartToGrow(joiners.subList(0, 2));
+    cluster.awaitHealthy();
     List<String> endpoints = allNodes().map(NodeProcess::endpoint).toList();
     try (EtcdLoad etcdClients = new EtcdLoad(cluster, endpoints, LOCK_TTL);
         HeldLock lock = new HeldLock(cluster, LOCK_TTL);

@@ -32,6 +32,7 @@ import raftkv.raft.NodeView;
  * @param turns statistics of the event loop
  * @param values the large values on disk
  * @param configuration the latest configuration in this node's log
+ * @param wouldFormSecondCluster whether it would do so if it lost its disk (safety rule 13.24)
  */
 public record NodeStatus(
     NodeId self,
@@ -50,7 +51,8 @@ public record NodeStatus(
     TurnStatus turns,
     StoreStatus store,
     ValueStatus values,
-    ConfigurationStatus configuration) {
+    ConfigurationStatus configuration,
+    boolean wouldFormSecondCluster) {
 
   /** This node's role; null while it is not a member. */
   public @Nullable MemberRole role() {

@@ -32,6 +32,7 @@ final class ChangePlanner {
   private final StateMachine machine;
   private final Transport transport;
   private final Vetting vetting;
+  private final SoleFounder soleFounder;
   private final Supplier<String> levelHeldBack;
 
   ChangePlanner(NodeContext context, NodePorts ports, Supplier<String> levelHeldBack) {
@@ -39,6 +40,7 @@ final class ChangePlanner {
     this.machine = ports.machine();
     this.transport = ports.transport();
     this.vetting = new Vetting(context, machine);
+    this.soleFounder = new SoleFounder(context, transport);
     this.levelHeldBack = levelHeldBack;
   }
 
@@ -136,12 +138,22 @@ final class ChangePlanner {
       return risesSoon ? new Step.Wait(levelTooLow()) : new Step.Refused(levelTooLow());
     }
     long index = membership().configurationIndex();
-    Step objection = probe && expected.orElse(index) == index ? vet(call, change) : null;
+    Step objection = expected.orElse(index) == index ? objection(call, change, probe) : null;
     return objection != null
         ? objection
         : stepOf(
             change,
             context.raft.changeMembers(change, expected, addressesFor(change), call.arrivalNanos));
+  }
+
+  /** The probe comes first, so that the founder is never told to wait for a mistyped address. */
+  private @Nullable Step objection(MemberCall call, MemberChange change, boolean probe) {
+    Step vetted = probe ? vet(call, change) : null;
+    if (vetted != null) {
+      return vetted;
+    }
+    Refusal refusal = soleFounder.objection(change, membership());
+    return refusal == null ? null : new Step.Refused(refusal);
   }
 
   /** Checks a change that would list a new machine. The core alone decides all others. */

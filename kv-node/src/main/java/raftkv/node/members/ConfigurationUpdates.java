@@ -91,15 +91,11 @@ public final class ConfigurationUpdates {
         context.self(),
         context.raft.term());
     warnOfTwoVoters(membership);
-    boolean isSoleFounder =
-        context.config.raft().founders().equals(List.of(context.self()))
-            && context.config.join().addresses().isEmpty();
-    boolean hasGrown = membership.isMember(context.self()) && membership.allMembers().size() > 1;
-    if (isSoleFounder && hasGrown && !warnedSoleFounder) {
+    if (!warnedSoleFounder && new SoleFounder(context, transport).wouldFormSecondCluster()) {
       warnedSoleFounder = true;
       LOG.warn(
-          "the cluster has grown: start this node with --join from now on, or it will form a new"
-              + " cluster if it loses its data node={}",
+          "this node would form a second cluster if it lost its disk: restart it with"
+              + " --join-required and the addresses of the other voters node={}",
           context.self());
     }
   }

@@ -294,6 +294,14 @@ final class MemberRefusals {
         .with(CAUSE, "VERSION_TOO_OLD");
   }
 
+  static Refusal wouldFormSecondCluster(NodeId founder, String newVoter) {
+    return refusal(
+            Reason.MEMBER_UNFIT,
+            "node %s would form a second cluster if it lost its disk: restart it with --join-required %s, and list any other new voters there too"
+                .formatted(founder, newVoter))
+        .with(CAUSE, "SOLE_FOUNDER");
+  }
+
   static Refusal heapTooSmall(NodeId node, long heapBytes, long capacityBytes, long dataBytes) {
     return refusal(
             Reason.MEMBER_UNFIT,

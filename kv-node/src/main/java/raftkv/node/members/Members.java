@@ -37,6 +37,7 @@ public final class Members {
   private final MemberRouter router;
   private final TransferRouter transfers;
   private final Joiner joiner;
+  private final SoleFounder soleFounder;
   private final Suspension suspension;
   private final ForeignDataCheck foreignData;
 
@@ -58,6 +59,7 @@ public final class Members {
     this.router = new MemberRouter(context, ports.transport(), routers.reads, planner, report);
     this.transfers = new TransferRouter(context, ports.transport(), routers.transfers, report);
     this.joiner = new Joiner(context, ports);
+    this.soleFounder = new SoleFounder(context, ports.transport());
     this.suspension = new Suspension(context, inbox, joiner);
     this.foreignData = new ForeignDataCheck(context, ports.transport());
   }
@@ -82,6 +84,11 @@ public final class Members {
   /** The members as this node sees them. */
   public MemberList localView(NodeView view) {
     return report.list(view);
+  }
+
+  /** Whether this node, started without data, would form a cluster beside its present one. */
+  public boolean wouldFormSecondCluster() {
+    return soleFounder.wouldFormSecondCluster();
   }
 
   public void change(MemberRequest request, Consumer<Outcome<MemberResult>> answer) {

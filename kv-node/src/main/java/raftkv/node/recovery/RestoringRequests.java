@@ -160,7 +160,8 @@ final class RestoringRequests implements Requests {
         new NodeStatus.TurnStatus(0, 0, 0, 0),
         NodeStatus.StoreStatus.UNKNOWN,
         NodeStatus.ValueStatus.UNKNOWN,
-        ConfigurationStatus.of(configuration, ConfigurationStatus.UNKNOWN, ""));
+        ConfigurationStatus.of(configuration, ConfigurationStatus.UNKNOWN, ""),
+        false);
   }
 
   private NodeStatus.MemberStatus member(NodeId node) {

@@ -46,6 +46,7 @@ final class HealthMessages {
         status.getCertificateEndMs(),
         backups(status),
         status.getAuthEnabled() && !status.getTlsRequired(),
+        status.getWouldFormSecondCluster(),
         status.hasReady()
             ? status.getReady()
             : condition.isServing() && !status.getClientPortClosed());

@@ -58,6 +58,7 @@ record StatusMessages(ApiServer.Node node) {
     KvStateMachine machine = node.machine();
     response
         .setStanding(status.standing())
+        .setWouldFormSecondCluster(status.wouldFormSecondCluster())
         .setMemberRole(MemberMessages.roleOf(status))
         .setKeyCount(machine.keyCount())
         .setSessionCount(machine.sessionCount())

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.monitoring.health.Observation.Member;
 import raftkv.monitoring.health.Problem.Kind;
@@ -154,6 +155,13 @@ public final class HealthRules {
           listed,
           " runs at " + member.movedTo() + ", but is recorded at " + listed.address());
     }
+    if (report.wouldFormSecondCluster()) {
+      add(
+          Kind.FOUNDER_CANNOT_REJOIN,
+          listed,
+          " would form a second cluster if it lost its disk: restart it with --join-required "
+              + otherVoters(listed));
+    }
     if (!available) {
       return;
     }
@@ -170,6 +178,14 @@ public final class HealthRules {
       String entries = TextFormat.count(lag) + (lag == 1 ? " entry" : " entries");
       add(Kind.MEMBER_LAGGING, listed, " is " + entries + " behind the leader");
     }
+  }
+
+  private String otherVoters(MemberStatus member) {
+    return observation.members().stream()
+        .map(Member::listed)
+        .filter(other -> !other.node().equals(member.node()) && other.role() != MemberRole.REPLICA)
+        .map(MemberStatus::address)
+        .collect(Collectors.joining(","));
   }
 
   /** A member that lags cannot stand in for a failed one until it has caught up. */

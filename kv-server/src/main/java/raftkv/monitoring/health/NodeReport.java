@@ -11,6 +11,7 @@ import raftkv.node.contract.Condition;
  * @param certificateEndMillis when its certificate expires, in Unix time; 0 if none is known
  * @param backups what it knows about the cluster's backups
  * @param acceptsPlaintextPasswords whether authentication is on, but clients need not use TLS
+ * @param wouldFormSecondCluster whether it would do so if it lost its disk
  * @param isReady as it has measured, or for an earlier release as its condition implies
  */
 public record NodeReport(
@@ -23,6 +24,7 @@ public record NodeReport(
     long certificateEndMillis,
     BackupStatus backups,
     boolean acceptsPlaintextPasswords,
+    boolean wouldFormSecondCluster,
     boolean isReady) {
   /** Stricter than ready, which outlasts an election. */
   boolean takesClients() {

@@ -27,6 +27,8 @@ public record Problem(Kind kind, @Nullable NodeId member, String description) {
     MEMBER_NOT_VOTING(HealthState.DEGRADED),
     /** The member works, but not at the address that the membership records. */
     MEMBER_MOVED(HealthState.HEALTHY),
+    /** The only founder of a cluster that has grown has no other member to ask. */
+    FOUNDER_CANNOT_REJOIN(HealthState.HEALTHY),
     CERTIFICATE_EXPIRING(HealthState.HEALTHY),
     /** A program sends no {@code session_start}, and will have its new ids refused. */
     CLIENT_IDS_RUNNING_OUT(HealthState.HEALTHY),

@@ -62,6 +62,17 @@ class HealthRulesTest {
   }
 
   @Test
+  void founderThatCannotRejoinIsAWarning() {
+    cluster.node(1).wouldFormSecondCluster = true;
+
+    assertHealth(
+        HEALTHY,
+        1,
+        "founder_cannot_rejoin: node 1 would form a second cluster if it lost its disk: restart it"
+            + " with --join-required kv2,kv3");
+  }
+
+  @Test
   void movedMemberIsAWarning() {
     cluster.node(3).movedTo = "kv9";
 

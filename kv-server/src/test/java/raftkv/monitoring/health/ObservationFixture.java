@@ -31,6 +31,7 @@ final class ObservationFixture {
     long lastBackupMillis;
     int clientIdsPercent;
     boolean acceptsPlaintextPasswords;
+    boolean wouldFormSecondCluster;
     @Nullable String movedTo;
 
     void fail(String linkState) {
@@ -56,6 +57,7 @@ final class ObservationFixture {
               new BackupStatus(
                   lastBackupMillis, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive()),
               acceptsPlaintextPasswords,
+              wouldFormSecondCluster,
               Condition.parse(condition).isServing())
           : null;
     }
