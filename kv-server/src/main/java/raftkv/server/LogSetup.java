@@ -162,6 +162,8 @@ final class LogSetup {
     return builder
         .newAppender("file", "RollingFile")
         .addAttribute("fileName", withoutLookups(file.toString()))
+        // Lines about slow requests and damage name keys.
+        .addAttribute("filePermissions", "rw-------")
         .addAttribute("filePattern", withoutLookups(withoutLookups(pattern)))
         .add(builder.newLayout("PatternLayout").addAttribute("pattern", PATTERN))
         .addComponent(policies)

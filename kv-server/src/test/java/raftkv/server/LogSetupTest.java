@@ -11,6 +11,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,13 @@ class LogSetupTest {
 
     assertThat(directory.toFile().list()).containsExactly(name);
     assertThat(data.toFile().list()).containsOnly("node.log", "node.log.1", "node.log.2");
+    if (!OS.WINDOWS.isCurrentOs()) {
+      for (String file : data.toFile().list()) {
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(data.resolve(file))))
+            .as(file)
+            .isEqualTo("rw-------");
+      }
+    }
   }
 
   @ParameterizedTest
