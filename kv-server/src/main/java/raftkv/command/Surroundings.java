@@ -29,9 +29,10 @@ public record Surroundings(
   /**
    * The options of this machine's node that a restore needs.
    *
-   * @param canRejoin whether it finds its restored cluster: it has {@code join}, or no peers
+   * @param joins whether it has {@code join} or {@code join-required}
+   * @param hasPeers whether {@code peers} names another node
    */
-  public record ConfiguredNode(int id, Path directory, boolean canRejoin) {}
+  public record ConfiguredNode(int id, Path directory, boolean joins, boolean hasPeers) {}
 
   /** Reads a node's options as its start would. */
   public interface Configuration {

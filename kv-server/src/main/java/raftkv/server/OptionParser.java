@@ -100,7 +100,7 @@ public final class OptionParser {
             .map(String::strip)
             .allMatch(p -> p.startsWith(options.id + "=") || p.equals("" + options.port));
     return new Surroundings.ConfiguredNode(
-        options.id, OptionValues.directory(options, options.id), joins || isAlone);
+        options.id, OptionValues.directory(options, options.id), joins, !isAlone);
   }
 
   /** Sets the options that the words name, and leaves the others as they are. */

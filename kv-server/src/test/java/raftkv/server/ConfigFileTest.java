@@ -59,11 +59,11 @@ class ConfigFileTest {
     String path = file("id = 2\npeers = 1=a:1,2=b:1\ndata-dir = d\n", StandardCharsets.UTF_8);
 
     assertThat(OptionParser.node(path, Map.of()))
-        .isEqualTo(new ConfiguredNode(2, Path.of("d"), false));
+        .isEqualTo(new ConfiguredNode(2, Path.of("d"), false, true));
     assertThat(OptionParser.node(null, Map.of("KV_CONFIG", path, "KV_JOIN", "a:1")))
-        .isEqualTo(new ConfiguredNode(2, Path.of("d"), true));
+        .isEqualTo(new ConfiguredNode(2, Path.of("d"), true, true));
     assertThat(OptionParser.node(null, Map.of("KV_ID", "1")))
-        .isEqualTo(new ConfiguredNode(1, Path.of("data", "node1"), true));
+        .isEqualTo(new ConfiguredNode(1, Path.of("data", "node1"), false, false));
     assertThat(OptionParser.node(null, Map.of())).isNull();
   }
 

@@ -721,7 +721,7 @@ class OffSiteCopyTest {
     assertThat(run("restore", "--id=1", node))
         .startsWith("USAGE")
         .containsSubsequence(URL + "/" + old + "  indexes", URL + "/" + site.cluster.id());
-    assertThat(run("restore", "--id=1", node, "--from-cluster=" + old))
+    assertThat(run("restore", "--id=1", node, "--from-cluster=" + old, "--index-gap=1000000000"))
         .contains("goes on at index " + (end + 8_000_000_000L));
   }
 }

@@ -36,10 +36,10 @@ final class LogFollower {
   private static final long CLOCK_SWITCH_NANOS = Duration.ofMinutes(1).toNanos();
 
   /**
-   * A restore continues at least 10^9 indexes after its source, which may be older than the
-   * archive's end. Only a cluster that is this far ahead can have replaced the archive's.
+   * No restored cluster has a lower index. Its lead over the archive can be small: two restores of
+   * one file differ only by the microseconds between them.
    */
-  private static final long RESTORED_LEAD = 500_000_000;
+  private static final long LOWEST_RESTORED_INDEX = 1_000_000_000;
 
   private static final String CLOCK = "clock";
 
@@ -181,7 +181,7 @@ final class LogFollower {
         FollowLogResponse now = HistoryCheck.next(newest, Duration.ofNanos(silenceNanos));
         String otherId = now.getHeader().getClusterId();
         if (!otherId.equals(member.clusterId())
-            && now.getIndex() - tail.received().index() >= RESTORED_LEAD) {
+            && now.getIndex() > Math.max(tail.received().index(), LOWEST_RESTORED_INDEX)) {
           return refuseLaterCluster(otherId);
         }
         Archiver.requireCluster(member.clusterId(), now.getHeader());

@@ -205,6 +205,22 @@ class ArchiverTest {
     assertThat(Archive.verify(aside, bytes -> {}).endIndex()).isEqualTo(20);
   }
 
+  /** Two restores of one file, a minute apart. */
+  @Test
+  void followsARestoredClusterThatIsOnlySlightlyAhead() throws Exception {
+    ScriptedMember member = archivedFrom10To20();
+    for (long index : new long[] {1_800_000_000_000_000L, 1_800_000_060_000_000L}) {
+      member.cluster = "%032x".formatted(index);
+      member.compactedIndex = index;
+      member.index = index;
+      Path base = directory.resolve("base-%019d.snap".formatted(index));
+
+      followUntil(() -> Files.exists(base), "--accept-restored");
+
+      assertThat(archive().clusterIds()).containsExactly(member.cluster);
+    }
+  }
+
   @Test
   void continuesTheArchiveOfARelease() throws Exception {
     Path sample = Path.of("../kv-server/src/test/resources/released/archive-format-1.zip");

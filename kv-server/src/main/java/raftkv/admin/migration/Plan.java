@@ -52,7 +52,7 @@ public final class Plan {
       }
     }
     plan.change(
-        "The history is not imported, and revisions jump by 10^9. Watchers must list again.");
+        "The history is not imported, and revisions jump by at least 10^9. Watchers must list again.");
     plan.change("etcdutl cannot read the nodes' snapshots. Use 'kv-server verify' and 'restore'.");
     plan.write(etcd, snapshot, network);
     return plan;

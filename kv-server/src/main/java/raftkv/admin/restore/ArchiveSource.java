@@ -130,7 +130,7 @@ final class ArchiveSource implements RestoreSource {
               + EtcdSnapshot.WITHOUT_USERS);
     }
     machine().release();
-    NewBeginning beginning = new NewBeginning(state, entry -> selection.select(entry, level));
+    NewBeginning beginning = selection.beginningOf(state);
     beginning.replaceUsers(auth);
     return beginning;
   }

@@ -164,8 +164,7 @@ public final class DirectorySource implements RestoreSource {
       String reason =
           last().index() < limit
               ? "may include acknowledged writes, because they do not continue the snapshot"
-              : "are not known to be committed but may include acknowledged writes; to keep them, restore every member with "
-                  + RestoreRequest.UNCOMMITTED;
+              : "are not known to be committed but may include acknowledged writes";
       notes.accept(leftOut(last().index() + 1, end.last().index(), reason));
     }
     return end;

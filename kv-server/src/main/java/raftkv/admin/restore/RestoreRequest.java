@@ -63,7 +63,7 @@ public record RestoreRequest(
     }
   }
 
-  /** Takes the entries of a directory that are not known to be committed. */
+  /** On by default: the last acknowledged write is rarely known to be committed. */
   static final String UNCOMMITTED = "--uncommitted";
 
   static final String REPLACE = "--replace";
@@ -79,8 +79,13 @@ public record RestoreRequest(
    */
   static final long DEFAULT_GAP = 1_000_000_000L;
 
-  /** Leaves indexes exact in clients that read them as doubles, even after many restores. */
-  private static final long MAX_GAP = 1_000_000_000_000L;
+  /**
+   * Leaves 10^15 indexes that are exact in clients that read them as doubles. The clock, in
+   * microseconds, gets here in the year 2223.
+   */
+  static final long MAX_FIRST_INDEX = 8_000_000_000_000_000L;
+
+  private static final long MAX_GAP = MAX_FIRST_INDEX;
 
   /** The words after {@code kv-server restore}, as typed. A flag may be repeated. */
   @Command(
@@ -160,15 +165,16 @@ public record RestoreRequest(
     @Option(
         names = KEEP_LEASES,
         description =
-            "Keep the keys that have a lease or TTL, which starts again; drop only the keys of"
-                + " locks and elections.")
+            "Also keep the keys of granted leases, whose TTLs start again; drop only the keys of"
+                + " locks and elections. A key with a TTL of its own is always kept.")
     boolean[] keepLeases = {};
 
     @Option(
         names = UNCOMMITTED,
         description =
             "From a data directory, also apply the entries that it does not know to be committed;"
-                + " they may include acknowledged writes.")
+                + " they may include acknowledged writes. On by default; --uncommitted=false leaves"
+                + " them out.")
     boolean[] uncommitted = {};
 
     @Option(
@@ -198,7 +204,8 @@ public record RestoreRequest(
         description =
             "Continue N indexes after the source; at least 1000000000, the same on all members."
                 + " It is raised above all clusters and restores that are recorded beside the"
-                + " source.")
+                + " source. Default: 1000000000, but a single member starts no lower than the clock"
+                + " in microseconds.")
     @Nullable String gap;
 
     @Mixin DryRun.Words dryRun = new DryRun.Words();
@@ -244,7 +251,7 @@ public record RestoreRequest(
 
     Flags flags() {
       return new Flags(
-          isSet(uncommitted),
+          uncommitted.length == 0 || isSet(uncommitted),
           isSet(skipDamaged),
           isSet(withoutUsers),
           isSet(noChecksum),
@@ -254,9 +261,13 @@ public record RestoreRequest(
     private void complete(Surroundings.@Nullable ConfiguredNode node) {
       if (node != null) {
         check(
-            node.canRejoin() || hasSeveralMembers(),
+            node.joins() || !node.hasPeers() || hasSeveralMembers(),
             "the node's configuration has 'peers' but no 'join', so empty nodes would not find the"
                 + " restored one: on every node, add 'join' with the addresses in 'peers'");
+        check(
+            node.joins() || !join,
+            "the node's configuration has no 'join', so the empty node would form a second cluster:"
+                + " add 'join' with the address of the restored node");
         id = id.isBlank() ? Integer.toString(node.id()) : id;
         directory = directory.isBlank() ? node.directory().toString() : directory;
       }

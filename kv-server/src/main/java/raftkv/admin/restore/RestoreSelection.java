@@ -1,16 +1,30 @@
 package raftkv.admin.restore;
 
+import java.util.HashSet;
+import java.util.Set;
 import java.util.function.Consumer;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.StateHash;
 import raftkv.ports.StateReader;
 import raftkv.service.lock.LockCommands;
+import raftkv.state.image.KvCapture;
+import raftkv.state.image.ModelCapture;
+import raftkv.state.image.NewBeginning;
+import raftkv.state.lease.Lease;
 import raftkv.state.model.KvEntry;
 import raftkv.state.store.HashSum;
 
 /**
  * Sees each entry of the source once: decides whether it is restored, and reports those that are
  * not.
+ *
+ * <pre>
+ * the key has                by default   with --keep-leases
+ * no lease                   kept         kept
+ * a TTL of its own           kept         kept      nobody would write it again
+ * a granted lease            dropped      kept      its holder's next renewal fails
+ * a lease, and is a lock's   dropped      dropped   it may have been released since
+ * </pre>
  */
 final class RestoreSelection {
   private static final int LISTED_LEASED_KEYS = 20;
@@ -23,6 +37,8 @@ final class RestoreSelection {
   private final Consumer<String> notes;
   private final HashSum hash = new HashSum();
   private final StringBuilder leasedKeys = new StringBuilder();
+  private final Set<Long> leasesOfOneKey = new HashSet<>();
+  private boolean hasKeptByTtl;
   private long leased;
   private long lost;
   private long valueBytes;
@@ -38,16 +54,33 @@ final class RestoreSelection {
     return keepsLeases;
   }
 
-  /**
-   * Whether the entry is restored into a state of that level. A lock never is: it may have been
-   * released since, and would return with an old fencing token.
-   */
+  /** Whether a key was kept only because it has a TTL of its own. */
+  boolean hasKeptByTtl() {
+    return hasKeptByTtl;
+  }
+
+  /** Collects what a new cluster keeps of this state. */
+  NewBeginning beginningOf(KvCapture state) {
+    ModelCapture model = state.model();
+    if (model != null) {
+      model.leases().all().stream()
+          .filter(Lease::ofOneKey)
+          .forEach(lease -> leasesOfOneKey.add(lease.id()));
+    }
+    int level = model == null ? 1 : model.level();
+    return new NewBeginning(state, entry -> select(entry, level));
+  }
+
+  /** Whether the entry is restored into a state of that level. */
   boolean select(KvEntry entry, int level) {
     if (entry.lease() != KvEntry.NO_LEASE && (!keepsLeases || LockCommands.isLockKey(entry))) {
-      if (++leased <= LISTED_LEASED_KEYS) {
-        leasedKeys.append("\n  ").append(EntryDescription.printable(entry.keyText()));
+      if (!leasesOfOneKey.contains(entry.lease())) {
+        if (++leased <= LISTED_LEASED_KEYS) {
+          leasedKeys.append("\n  ").append(EntryDescription.printable(entry.keyText()));
+        }
+        return false;
       }
-      return false;
+      hasKeptByTtl = true;
     }
     if (source.isLost(entry)) {
       lost++;
@@ -74,7 +107,7 @@ final class RestoreSelection {
       notes.accept(
           (keepsLeases
                   ? "keys of locks and elections are not restored; dropping "
-                  : "warning: keys with a lease or TTL are not restored; dropping ")
+                  : "warning: keys of granted leases are not restored; dropping ")
               + (leased + ":" + leasedKeys)
               + (unlisted > 0 ? "\n  and " + unlisted + " more" : ""));
       if (!keepsLeases) {

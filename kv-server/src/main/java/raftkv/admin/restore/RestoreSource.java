@@ -60,9 +60,7 @@ interface RestoreSource extends AutoCloseable {
 
   /** Collects what the new cluster keeps, and shows every entry to the selection. */
   default NewBeginning beginning(RestoreSelection selection) {
-    int level = machine().level();
-    return new NewBeginning(
-        (KvCapture) machine().captureState(), entry -> selection.select(entry, level));
+    return selection.beginningOf((KvCapture) machine().captureState());
   }
 
   /** Returns the state as it is, for an export. Called once, instead of {@link #beginning}. */

@@ -187,7 +187,8 @@ final class RestoreTool {
   private String write(
       RestoreRequest found, RestoreSource source, UsedIndexes used, RestoreRequest.Options options)
       throws IOException {
-    RestoreRequest request = used.withSafeGap(call::note);
+    boolean followsClock = options.gap == null && found.members().size() == 1;
+    RestoreRequest request = used.withSafeGap(followsClock ? nowMillis : 0, call::note);
     progress.begin("checking values", 0);
     RestoreSelection selection =
         new RestoreSelection(source, request.flags().keepLeases(), call::note);
@@ -241,7 +242,9 @@ final class RestoreTool {
     }
     selection.printSummary();
     StateHash contents = selection.fingerprint(source.hash());
-    Membership members = RestoredIdentities.of(source.last(), source.endIndex(), contents, request);
+    Membership members =
+        RestoredIdentities.of(
+            source.last(), source.endIndex(), contents, selection.hasKeptByTtl(), request);
     source.machine().release();
     source.machine().restore(beginning.at(source.endIndex() + request.indexGap(), members));
     return members;

@@ -25,10 +25,16 @@ import raftkv.raft.NodeId;
 final class RestoredIdentities {
   private RestoredIdentities() {}
 
-  static Membership of(LogPosition last, long end, StateHash hash, RestoreRequest request) {
+  /**
+   * Derives them from all that determines the restored state.
+   *
+   * @param hasKeptByTtl whether the state has keys that earlier releases drop from this backup
+   */
+  static Membership of(
+      LogPosition last, long end, StateHash hash, boolean hasKeptByTtl, RestoreRequest request) {
     Collection<NodeId> members = request.members();
     // Different options give different states, which must not form one cluster. Defaults are left
-    // out, so that all releases derive the same identities.
+    // out, so that all releases derive the same identities for the same state.
     long gap = request.indexGap();
     String word = request.word() + (gap == RestoreRequest.DEFAULT_GAP ? "" : "\0" + gap);
     if (request.flags().withoutUsers()) {
@@ -36,6 +42,9 @@ final class RestoredIdentities {
     }
     if (request.flags().keepLeases()) {
       word += "\0" + RestoreRequest.KEEP_LEASES;
+    }
+    if (hasKeptByTtl) {
+      word += "\0ttl";
     }
     if (end != last.index()) {
       word += "\0" + ArchiveOptions.END + end;

@@ -23,11 +23,16 @@ record Survivor(NodeId node, Membership membership, LogEnd end, long restoredInd
         "last entry: term "
             + end.last().term()
             + (", index " + end.last().index())
-            + ("; entries not known to be committed: " + end.uncommitted()),
+            + ("; entries not known to be committed: " + end.uncommitted())
+            + (", kept: " + keptUncommitted()),
         "warning: writes after index "
             + restoredIndex
             + " are lost; restore from the survivor with the highest last term, then index",
         "warning: never start a member of the old cluster from its old directory again");
+  }
+
+  private long keptUncommitted() {
+    return Math.max(0, restoredIndex - (end.last().index() - end.uncommitted()));
   }
 
   private static String list(List<NodeId> nodes) {

@@ -1,25 +1,33 @@
 package raftkv.admin.restore;
 
 import static raftkv.admin.restore.RestoreRequest.DEFAULT_GAP;
+import static raftkv.admin.restore.RestoreRequest.MAX_FIRST_INDEX;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
+import raftkv.command.UsageException;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.os.OperatingSystem;
 
 /**
- * Keeps the indexes of a restored cluster, and so its fencing tokens, above those of all clusters
- * that are known beside its source (safety rule 5.10).
+ * Keeps the indexes of a restored cluster, and so its fencing tokens, above those of earlier
+ * clusters (safety rule 5.10).
+ *
+ * <p>The clock covers the clusters of which the source knows nothing. None issues an index each
+ * microsecond, so one that began at or below the clock stays below it. Members that are restored
+ * separately cannot agree on a time, and a clock can be wrong, so there are records too.
  *
  * <p>A cluster may have issued up to {@link RestoreRequest#DEFAULT_GAP} indexes after the last one
  * that is known. That is the end of its archive, or the start of the range that its restore has
@@ -91,21 +99,41 @@ final class UsedIndexes {
   /**
    * Returns the request with a sufficient gap. The members of one restore ignore each other's
    * records, so those that find the same earlier ones agree on it.
+   *
+   * @param nowMillis the first index is at least this time in microseconds; 0 to ignore the clock
    */
-  RestoreRequest withSafeGap(Consumer<String> notes) throws IOException {
+  RestoreRequest withSafeGap(long nowMillis, Consumer<String> notes) throws IOException {
+    long end = source.endIndex();
+    long clock = TimeUnit.MILLISECONDS.toMicros(nowMillis);
+    long gap = Math.max(request.indexGap(), clock - end);
+    long used = highestUsed();
+    if (used >= end + gap) {
+      gap = ((used - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
+      notes.accept("later indexes were used already: continuing after a gap of " + gap);
+    }
+    long first = end + gap;
+    // Indexes never fall again, so one restore with a wrong clock would do lasting harm.
+    UsageException.check(
+        first <= MAX_FIRST_INDEX || end > MAX_FIRST_INDEX,
+        ("the first index would be " + first + ", but clients that read JSON numbers need at most ")
+            + (MAX_FIRST_INDEX + ": check the clock and " + RestoreRequest.INDEX_GAP));
+    if (clock > 0 && first > clock && copy == null && root == null) {
+      notes.accept(
+          ("warning: the first index is ahead of the clock until ")
+              + Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(first) + 1)
+              + ("; give another restore before then a larger " + RestoreRequest.INDEX_GAP));
+    }
+    return request.withGap(gap);
+  }
+
+  private long highestUsed() throws IOException {
     long used = Math.max(source.usedIndex(), highestOfOthers() + DEFAULT_GAP - 1);
     for (String record : records()) {
       if (request.members().size() == 1 || !record.endsWith(tag)) {
         used = Math.max(used, lastOf(record));
       }
     }
-    long end = source.endIndex();
-    if (used < end + request.indexGap()) {
-      return request;
-    }
-    long gap = ((used - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
-    notes.accept("later indexes were used already: continuing after a gap of " + gap);
-    return request.withGap(gap);
+    return used;
   }
 
   /** Whether another restore or cluster has since gone beyond the range that begins here. */

@@ -98,7 +98,7 @@ final class ConfigurationToolsTest {
   void aRestoredClusterKnowsNoOldAddress() throws IOException {
     for (Path source : List.of(backup, directory)) {
       target = temporary.resolve("from-" + source.getFileName());
-      assertThat(restore(source, "1,2,7").out).contains("at index 27: 20 keys");
+      assertThat(restore(source, "1,2,7").out).contains(": 20 keys");
 
       Membership restored = restored();
       assertThat(restored.voters()).isEqualTo(ids(1, 2, 7));
@@ -113,7 +113,7 @@ final class ConfigurationToolsTest {
   void aSurvivorStartsANewClusterAndStaysUntouched() throws IOException {
     Map<String, String> before = contents(directory);
 
-    Run run = restore(directory, "1", "--uncommitted");
+    Run run = restore(directory, "1");
 
     assertThat(
             run.err
@@ -122,7 +122,7 @@ final class ConfigurationToolsTest {
         .containsExactly(
             "source: node 1 of cluster " + OLD_CLUSTER,
             "members at index 28: voters 3, 4; learners 1, 5",
-            "last entry: term 1, index 28; entries not known to be committed: 1",
+            "last entry: term 1, index 28; entries not known to be committed: 1, kept: 1",
             "warning: writes after index 28 are lost; restore from the survivor with the highest"
                 + " last term, then index",
             "warning: never start a member of the old cluster from its old directory again",
@@ -136,7 +136,7 @@ final class ConfigurationToolsTest {
 
   @Test
   void theReportTellsTheLastEntryFromTheLastRestoredOne() {
-    assertThat(restore(directory, "1").err)
+    assertThat(restore(directory, "1", "--uncommitted=false").err)
         .contains(
             "left out: entries 28 to 28",
             "members at index 27: voters 3, 4; learners 1\n",

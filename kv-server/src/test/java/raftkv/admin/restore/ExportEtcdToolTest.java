@@ -131,7 +131,8 @@ final class ExportEtcdToolTest extends ArchiveFixture {
         "0de3e13f",
         "705b1190",
         "b82c7787",
-        "a2f2f1a9"
+        "a2f2f1a9",
+        "4bef4b83"
       })
   void aDirectoryOfAnyReleaseIsExportedWithItsLastWrite(String release) throws IOException {
     Path node = Files.createDirectory(temporary.resolve("node"));

@@ -1,24 +1,54 @@
 package raftkv.admin.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static raftkv.admin.restore.OldCluster.bytes;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.ExitCode;
 import raftkv.state.KvStateMachine;
 import raftkv.state.lease.Lease;
 import raftkv.state.model.GrantLease;
 
-/** {@code restore --keep-leases}. */
+/** Which keys with a lease a restore keeps, by default and with {@code --keep-leases}. */
 final class KeepLeasesTest {
+  private static final long TWO_DAYS = Duration.ofDays(2).toMillis();
+
   private final OldCluster old = new OldCluster();
 
   @TempDir Path temporary;
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup", "archive"})
+  void aKeyWithItsOwnTtlStaysByDefaultAndItsTtlStartsAgain(String kind) throws IOException {
+    Path archive = Files.createDirectory(temporary.resolve("archive"));
+    old.archiveBase(archive);
+    old.putWithTtl("cron/report", "started".repeat(200), TWO_DAYS);
+    old.put("service", "the only key of a granted lease", 7);
+    old.archiveLog(archive);
+    long lease = old.machine.get(bytes("cron/report")).lease();
+    old.machine.leases().left(lease, old.machine.leases().get(lease).grantIndex(), 10);
+    old.backUpTo(temporary.resolve("backup"));
+
+    ToolRun run = ToolRun.restore(temporary.resolve(kind), temporary.resolve("new"));
+
+    assertThat(run.expect(ExitCode.CLEAN).err()).contains("dropping 1:\n  service\n");
+    KvStateMachine state = ToolRun.stateOf(temporary.resolve("new"));
+    assertThat(state.keyCount()).isOne();
+    assertThat(state.get(bytes("cron/report"))).isEqualTo(old.machine.get(bytes("cron/report")));
+    assertThat(state.leases().page(Long.MIN_VALUE, 10))
+        .extracting(Lease::id, Lease::leftMillis, Lease::ofOneKey)
+        .containsExactly(tuple(lease, TWO_DAYS, true));
+  }
 
   @Test
   void keysStayWithTheirLeasesButLocksDoNot() throws IOException {

@@ -97,6 +97,14 @@ final class OldCluster {
     return apply(new Txn(null, new TxnBranches(List.of(), List.of(put), List.of())));
   }
 
+  /** Puts a key with a TTL of its own. */
+  long putWithTtl(String key, String value, long ttlMillis) {
+    TxnStep put =
+        new TxnStep.Store(
+            bytes(key), KvValue.text(value), false, TxnStep.LeaseChange.OWN, ttlMillis, false);
+    return apply(new Txn(null, new TxnBranches(List.of(), List.of(put), List.of())));
+  }
+
   long change(AuthChange change) {
     return apply(new AuthCommand(change));
   }

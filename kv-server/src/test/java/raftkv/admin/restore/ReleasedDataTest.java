@@ -37,7 +37,9 @@ import raftkv.state.store.EntrySource;
 /**
  * Data directories that earlier versions have written open unchanged, with all that is in them. The
  * files are never regenerated. Each is named by its commit and has a snapshot and newer log. The
- * hashes and identities below are those that the releases printed.
+ * hashes and identities below are those that the releases printed. They dropped keys with a TTL by
+ * default, so a source that has one is compared with {@code --keep-leases}, as 4bef4b83 restores
+ * it.
  *
  * <p>The directory and the backup of 5349f795 contain leases, history, transactions and sessions,
  * written through both APIs. Those of 22489280 contain users, and large values in a value file and
@@ -67,6 +69,11 @@ import raftkv.state.store.EntrySource;
  * <p>Those of a2f2f1a9 are of a new node at level 7, which keeps four sessions. The archive's base
  * is of index 3. Then the client ids old-1 to old-6 wrote, the evicted ones were forgotten, kv-cli
  * put a large value, and new-1 to new-6 wrote. One put follows the backup and the last snapshot.
+ *
+ * <p>Those of 4bef4b83 are of a new node at level 8, which keeps four sessions. The archive's base
+ * is of index 3. Then six client ids of 32 hex digits wrote, and named-1 and named-2. kv-cli put a
+ * large value, cron/report with a TTL, and service with a granted lease. One put follows the backup
+ * and the last snapshot.
  */
 class ReleasedDataTest {
   @TempDir Path directory;
@@ -82,7 +89,8 @@ class ReleasedDataTest {
     "0de3e13f.zip, applied=1000000067 keys=206 sessions=6 hash=61eb2f6aa209c2fb0c0d3856d6f386a3",
     "705b1190.zip, applied=2000000069 keys=207 sessions=4 hash=f842e1f3f6dbf2f545532837dd024748",
     "b82c7787.zip, applied=3000000079 keys=209 sessions=4 hash=8f2c244aaa423d9bdd24ef9cc3388fa8",
-    "a2f2f1a9.zip, applied=18 keys=13 sessions=4 hash=d8ef09985bee088f78718550885d1d9c"
+    "a2f2f1a9.zip, applied=18 keys=13 sessions=4 hash=d8ef09985bee088f78718550885d1d9c",
+    "4bef4b83.zip, applied=17 keys=12 sessions=4 hash=66bef2bb9afa6ae78541ccceeab9e168"
   })
   void isWhole(String archive, String state) throws IOException {
     unpack(archive, directory);
@@ -117,13 +125,12 @@ class ReleasedDataTest {
   }
 
   @Test
-  void backupRestoresToTheSameClusterAndNamesItsLeasedKeys() throws Exception {
+  void backupRestoresToTheSameCluster() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/5349f795.backup").toURI());
 
-    assertThat(restore(backup))
-        .contains("dropping 3:\n  leased/a\n  leased/b\n  ttl/invoice\n")
-        .contains("index 18: 2 keys, hash 3db8552996dad5ba1f7c4122bd044819")
-        .contains("cluster f3296022e9c092e5decf1c5474583487");
+    assertThat(restore(backup, "--keep-leases"))
+        .contains("index 18: 5 keys, hash a8c3b43a0990661eefcba52f7df1793f")
+        .contains("cluster 588ecde98ac708e2667b252e8902aa5d");
     assertThat(BackupSource.read(backup, quiet).machine().recomputeHash())
         .hasToString("e46cc5a3cca819077a0867e685007737");
     assertThat(state(false, note -> {}).level()).isEqualTo(2);
@@ -151,16 +158,16 @@ class ReleasedDataTest {
   void backupRestoresLargeValuesAndUsers() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/22489280.backup").toURI());
 
-    assertThat(restore(backup))
-        .contains("dropping 1:\n  ttl/large\n")
-        .contains("index 82: 4 keys, hash 34f4d9d6a1482d4702d1f322fd3227c6")
-        .contains("cluster c7aa4eb9b061c1b4126dfb0c0f26a233");
+    assertThat(restore(backup, "--keep-leases"))
+        .contains("index 82: 5 keys, hash 5c9349e9c783f950b0adcede4d76e3e6")
+        .contains("cluster 0d8bb63cca371201f833f9e52c49c60b");
     assertThat(BackupSource.read(backup, quiet).machine().hash())
         .hasToString("d1db8fbd9235895d577047615d070a6f");
     try (DirectorySource restored =
         DirectorySource.read(directory, false, false, quiet, note -> {})) {
       assertThat(largeValues(restored))
-          .containsExactlyInAnyOrder("a".repeat(70_000), "b".repeat(5_000), "o".repeat(20_000));
+          .containsExactlyInAnyOrder(
+              "a".repeat(70_000), "b".repeat(5_000), "o".repeat(20_000), "t".repeat(6_000));
       assertUsers(restored.machine().auth(), "alice", "root");
     }
   }
@@ -170,9 +177,9 @@ class ReleasedDataTest {
   void backupWithABinaryKeyRestoresAsInItsRelease() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/49de96e2.backup").toURI());
 
-    assertThat(restore(backup))
-        .contains("index 38: 5 keys, hash e6bd9a90ac4b7646f1df37ff214fb43d")
-        .contains("cluster 7609b71c2c0bc88d1ea79970efba4121");
+    assertThat(restore(backup, "--keep-leases"))
+        .contains("index 38: 6 keys, hash 5ff6720de523a03200a2451546521b88")
+        .contains("cluster 9f1b4a7cfc7edd0cf3c68e7ede9e15bf");
   }
 
   @Test
@@ -181,13 +188,14 @@ class ReleasedDataTest {
 
     assertThat(ToolRun.of("verify", archive).expect(ExitCode.CLEAN).out())
         .contains("restorable firstIndex=16 lastIndex=75 ");
-    assertThat(restore(archive))
-        .contains("index 75: 5 keys, hash 75bf0fa2df8edf7dd8cc67e6134abe59")
-        .contains("cluster 6a2e5a8147cbc5dc35dbfeca10b4edcb");
+    assertThat(restore(archive, "--keep-leases"))
+        .contains("index 75: 6 keys, hash 9abc2972085a25682bc746bf380e64b3")
+        .contains("cluster 507834dcfc367c228bddc6c650670c21");
     try (DirectorySource restored =
         DirectorySource.read(directory, false, false, quiet, note -> {})) {
       assertThat(largeValues(restored))
-          .containsExactlyInAnyOrder("c".repeat(40_000), "b".repeat(5_000), "o".repeat(20_000));
+          .containsExactlyInAnyOrder(
+              "c".repeat(40_000), "b".repeat(5_000), "o".repeat(20_000), "t".repeat(6_000));
       assertUsers(restored.machine().auth(), "alice", "bob", "root");
     }
   }
@@ -205,9 +213,9 @@ class ReleasedDataTest {
   void backupOfLevel4KeepsItsLimitOfOperations() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/0de3e13f.backup").toURI());
 
-    assertThat(restore(backup))
-        .contains("index 1000000058: 205 keys, hash 06ff2d92dfacd892cc5435fa1a74dec3")
-        .contains("cluster 4a120b02583a8469b6f60cb5bf6bc493");
+    assertThat(restore(backup, "--keep-leases"))
+        .contains("index 1000000058: 206 keys, hash 8cb3ef2d886fbe8bb1a6ddbafbd452cc")
+        .contains("cluster 8ece1c8d1444997d69678eed9e78c43f");
     assertRestoredAtLevel4();
   }
 
@@ -216,9 +224,9 @@ class ReleasedDataTest {
       throws IOException {
     unpack("0de3e13f-archive.zip", archive);
 
-    assertThat(restore(archive))
-        .contains("index 1000000068: 205 keys, hash 3d064a02277eff003fb71ca692c135de")
-        .contains("cluster f249105efc9f0426382befdb501ad1cd");
+    assertThat(restore(archive, "--keep-leases"))
+        .contains("index 1000000068: 206 keys, hash 316a13a4ad879b0babcc4fbcf33c8e6e")
+        .contains("cluster 3523b32d2a80d5456611d283d414a8b1");
     assertRestoredAtLevel4();
   }
 
@@ -226,9 +234,9 @@ class ReleasedDataTest {
   void backupOfLevel5RestoresAtThatLevel() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/705b1190.backup").toURI());
 
-    assertThat(restore(backup))
-        .contains("index 2000000065: 205 keys, hash e9e6cbe6633d4a95bf71fd9386b2fbfd")
-        .contains("cluster ad8dbac4ea54d55ef36603a8b9cdae01");
+    assertThat(restore(backup, "--keep-leases"))
+        .contains("index 2000000065: 206 keys, hash 55401dbf46de416ac77456fcf5c3546c")
+        .contains("cluster ce519db18919b08a22b2aaf04bfd3e1f");
     assertThat(state(false, note -> {}).level()).isEqualTo(5);
   }
 
@@ -236,9 +244,9 @@ class ReleasedDataTest {
   void archiveReplaysTheRaiseToLevel5(@TempDir Path archive) throws IOException {
     unpack("705b1190-archive.zip", archive);
 
-    assertThat(restore(archive))
-        .contains("index 2000000070: 206 keys, hash ab009ba2e9675f41893c89bccaeae847")
-        .contains("cluster f0ace1f1fa4593858d4ac44027d48da9");
+    assertThat(restore(archive, "--keep-leases"))
+        .contains("index 2000000070: 207 keys, hash 5fd4a058243d5e9fc76034561e1d5ac9")
+        .contains("cluster 1b8dbb57bc9f851df60b154c3d13c2d3");
     assertThat(state(false, note -> {}).level()).isEqualTo(5);
   }
 
@@ -246,9 +254,9 @@ class ReleasedDataTest {
   void backupOfLevel6RestoresAtThatLevel() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/b82c7787.backup").toURI());
 
-    assertThat(restore(backup))
-        .contains("index 3000000073: 207 keys, hash fe168f528cee5b59e59ad3bfb1efd150")
-        .contains("cluster b3533fd89e906e5d1277f3dd86252a7d");
+    assertThat(restore(backup, "--keep-leases"))
+        .contains("index 3000000073: 208 keys, hash 5a7b97a291e978330092da387435f432")
+        .contains("cluster 02cfdb337f131da2f226967683b05339");
     assertThat(state(false, note -> {}).level()).isEqualTo(6);
   }
 
@@ -256,9 +264,9 @@ class ReleasedDataTest {
   void archiveReplaysTheRaiseToLevel6(@TempDir Path archive) throws IOException {
     unpack("b82c7787-archive.zip", archive);
 
-    assertThat(restore(archive))
-        .contains("index 3000000079: 208 keys, hash 9ca9130482a93af81134c82a3f1a123c")
-        .contains("cluster f9ace623bc522203301e354882e0e743");
+    assertThat(restore(archive, "--keep-leases"))
+        .contains("index 3000000079: 209 keys, hash bf0e3d2d7e29e1038a0822331d879f78")
+        .contains("cluster 4ba91820be93ae9ac8d2d04390658a07");
     assertThat(state(false, note -> {}).level()).isEqualTo(6);
   }
 
@@ -279,6 +287,36 @@ class ReleasedDataTest {
     assertThat(restore(archive))
         .contains("index 19: 14 keys, hash 52f5bbc8f93380fc627e963d0c0377ca")
         .contains("cluster 8edbf1ccd51e0b8395c9db6f9c29c1d3");
+  }
+
+  @Test
+  void backupOfLevel8RestoresAtThatLevel() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/4bef4b83.backup").toURI());
+
+    assertThat(restore(backup, "--keep-leases"))
+        .contains("index 16: 11 keys, hash 976b6772337068fb31773cab9238ee64")
+        .contains("cluster 84e9caec5d2f246a11263a8e7b150da1");
+    assertThat(state(false, note -> {}).level()).isEqualTo(8);
+  }
+
+  @Test
+  void archiveReplaysTheEvictionsOfLevel8(@TempDir Path archive) throws IOException {
+    unpack("4bef4b83-archive.zip", archive);
+
+    assertThat(restore(archive, "--keep-leases"))
+        .contains("index 18: 12 keys, hash 766c6dc261c216230357c39bb49ef1c0")
+        .contains("cluster 581e1589c2647ca805f2649818697753");
+  }
+
+  /** The release restores nine keys, so its members must not form a cluster with this one. */
+  @Test
+  void aKeyWithATtlMakesAnotherClusterThanInItsRelease() throws Exception {
+    Path backup = Path.of(getClass().getResource("/released/4bef4b83.backup").toURI());
+
+    assertThat(restore(backup))
+        .contains("dropping 1:\n  service\n", "index 16: 10 keys")
+        .doesNotContain("cluster c5bea3717af336cc60ae30843e82f611");
+    assertThat(state(false, note -> {}).get(bytes("cron/report"))).isNotNull();
   }
 
   private void assertRestoredAtLevel4() throws IOException {

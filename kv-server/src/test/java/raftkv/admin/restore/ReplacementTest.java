@@ -30,7 +30,8 @@ import raftkv.storage.FileDisk;
 final class ReplacementTest extends ArchiveFixture {
   private static final List<String> OLD_FILES = List.of("identity", "notes", "segment-1.wal");
 
-  private boolean canRejoin = true;
+  private boolean joins = true;
+  private boolean hasPeers = true;
   private long now;
   private Path base;
 
@@ -53,7 +54,7 @@ final class ReplacementTest extends ArchiveFixture {
     Stream<Object> words = Stream.concat(Stream.of("restore", "--config=conf"), Stream.of(options));
     return ToolRun.at(
         now += 1_000,
-        file -> new Surroundings.ConfiguredNode(2, directory, canRejoin),
+        file -> new Surroundings.ConfiguredNode(2, directory, joins, hasPeers),
         words.toArray());
   }
 
@@ -247,11 +248,13 @@ final class ReplacementTest extends ArchiveFixture {
   void theOtherNodesOnlySetTheirDataAside() throws IOException {
     writeOldData();
     run(archive, "--join").expect(USAGE);
-    canRejoin = false;
+    joins = false;
     assertThat(run("--join").expect(USAGE).err()).contains("add 'join'");
+    hasPeers = false;
+    assertThat(run("--join").expect(USAGE).err()).contains("would form a second cluster");
     assertOldDataIsIn(directory);
 
-    canRejoin = true;
+    joins = true;
     run("--join").expect(CLEAN);
     run("--join").expect(CLEAN);
 

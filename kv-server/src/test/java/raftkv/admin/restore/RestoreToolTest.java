@@ -142,12 +142,12 @@ final class RestoreToolTest {
 
   @Test
   void gapIsLimited() {
-    for (String gap : List.of("", "x", "-1", "999999999", "1000000000001", "9".repeat(30))) {
+    for (String gap : List.of("", "x", "-1", "999999999", "8000000000000001", "9".repeat(30))) {
       Run run = restore(backup, 1, "word", "--index-gap=" + gap);
       assertThat(run.code).isEqualTo(ExitCode.USAGE);
-      assertThat(run.err).contains("is not a number from 1000000000 to 1000000000000");
+      assertThat(run.err).contains("is not a number from 1000000000 to 8000000000000000");
     }
-    assertThat(restore(backup, 1, "word", "--index-gap=1000000000000").code)
+    assertThat(restore(backup, 1, "word", "--index-gap=1800000000000000").code)
         .isEqualTo(ExitCode.CLEAN);
   }
 
@@ -257,23 +257,33 @@ final class RestoreToolTest {
   }
 
   @Test
-  void aSurvivorGivesItsCommittedEntriesAndNamesTheOthers() throws IOException {
+  void aSurvivorGivesItsWholeLog() throws IOException {
     forgetCommitsBehind(40);
 
     Run run = restore(survivor, 1, "word");
+
+    assertThat(run.out).contains("restored the state at index 50: 7 keys");
+    assertThat(run.err)
+        .contains("members at index 50: voters 1, 2, 3\n")
+        .contains("entries not known to be committed: 10, kept: 10")
+        .doesNotContain("left out");
+    restore(survivor, 2, "word", "--uncommitted");
+    assertThat(start(2).snapshot().membership()).isEqualTo(start(1).snapshot().membership());
+  }
+
+  @Test
+  void aSurvivorGivesOnlyItsCommittedEntriesOnRequest() throws IOException {
+    forgetCommitsBehind(40);
+
+    Run run = restore(survivor, 1, "word", "--uncommitted=false");
 
     assertThat(run.code).isEqualTo(ExitCode.CLEAN);
     assertThat(run.out).contains("restored the state at index 40: 7 keys");
     assertThat(run.err)
         .contains("left out: entries 41 to 50, which are not known to be committed")
-        .contains("may include acknowledged writes", "--uncommitted")
-        .contains("last entry: term 3, index 50; entries not known to be committed: 10");
+        .contains("may include acknowledged writes")
+        .contains("last entry: term 3, index 50; entries not known to be committed: 10, kept: 0");
     assertThat(start(1).commitIndex()).isEqualTo(RestoreRequest.DEFAULT_GAP + 40);
-    Run all = restore(survivor, 2, "word", "--uncommitted");
-    assertThat(all.err)
-        .contains("members at index 50: voters 1, 2, 3\n")
-        .doesNotContain("left out");
-    assertThat(all.out).contains("restored the state at index 50: 7 keys");
   }
 
   @Test
