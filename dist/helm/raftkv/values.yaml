@@ -31,6 +31,13 @@ env: {}
 # if you deploy with `helm template`, as Argo CD does, which would generate a different secret each time.
 clusterSecret: ""
 
+# Who can reach ports 9001 and 9201. The network plugin must enforce NetworkPolicies.
+networkPolicy:
+  # true: only this namespace and `from`. false: everyone. Unless TLS is required, you must choose.
+  enabled: null
+  # Further peers, as in a NetworkPolicy: namespaceSelector, podSelector or ipBlock.
+  from: []
+
 tls:
   enabled: false
   # Also accepts connections without TLS. A running cluster needs this stage while you turn TLS on or off.
@@ -76,7 +83,7 @@ restore:
   claim: ""
   # Allows the nodes' volumes to have data, which is moved aside.
   replace: false
-  # Further options of `kv-server restore`, such as --uncommitted.
+  # Further options of `kv-server restore`, such as --keep-leases.
   options: []
 
 # The pods mount their volumes but run no node, so that you can inspect the files.
