@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs a real Kubernetes control plane on the client ports of three nodes: stores Secrets, restarts
-# kube-apiserver, kills the leader, scales a Deployment, and reverts the deletion of all Secrets.
+# kube-apiserver, kills the leader, scales a Deployment, and reverts the deletion of all Secrets. The nodes are a
+# restored cluster, so Kubernetes gets resource versions of 16 digits.
 #
 #   demo/kubernetes.sh [--megabytes N] [--heap SIZE] [--keep]
 #
@@ -56,6 +57,25 @@ create_work_directory
 export KV_TIMEOUT=30s
 if [ -n "$heap" ]; then export KV_HEAP=$heap KV_DIRECT=$((${heap%m} / 2))m; fi
 
+# --- the store
+
+# Leaves node 1 with the restored data of a new node, at an index near the clock in microseconds.
+restore_first_node() {
+  nodes=1 node_start 1
+  KV_ENDPOINTS=127.0.0.1:${ports[1]} await_healthy
+  KV_ENDPOINTS=127.0.0.1:${ports[1]} await_newest_level
+  node_signal 1 TERM
+  node_wait 1 || true
+  quietly "$home/bin/kv-server" restore "$work/node1" --id 1 --data-dir "$work/node1" --replace
+  node_options=(--join "$KV_ENDPOINTS")
+}
+
+check_resource_version() {
+  local version
+  version=$(kubectl get namespace default --output 'jsonpath={.metadata.resourceVersion}')
+  check "digits of the resource version $version" ${#version} 16
+}
+
 # --- the workload
 
 # store_secrets NAME COUNT BYTES: sends each once, four at a time. A rejected write fails the demonstration.
@@ -89,10 +109,13 @@ started=$SECONDS
 title 1 "start three nodes and $(kube-apiserver --version)"
 choose_endpoints
 choose_client_ports
+restore_first_node
 start_nodes
+wait_until 120 "three voters" has_voters 1 2 3
 create_credentials
 start_apiserver
 start_workload
+check_resource_version
 
 title 2 "store $megabytes MB of Secrets, and $large_secrets of 1 MiB"
 storing=$SECONDS

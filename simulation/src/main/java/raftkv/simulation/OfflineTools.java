@@ -23,21 +23,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.admin.Tools;
-import raftkv.ports.FormatLevel;
-import raftkv.raft.NodeId;
-import raftkv.raft.Xoshiro256;
+import raftkv.command.Surroundings;
 import raftkv.simulation.client.BackupDownload;
-import raftkv.simulation.client.ClientNetwork;
-import raftkv.simulation.client.WriteProbe;
-import raftkv.simulation.disk.SimDisk;
-import raftkv.simulation.net.Launch;
-import raftkv.simulation.net.NetworkFaults;
-import raftkv.simulation.net.SimNetwork;
-import raftkv.simulation.node.NodeEnvironment;
-import raftkv.simulation.node.PortObserver;
 import raftkv.simulation.node.SimNode;
-import raftkv.simulation.time.Timeline;
-import raftkv.simulation.values.ValueChecker;
 import raftkv.state.model.KvEntry;
 
 /** Runs the real {@code kv-server verify} and {@code restore} on copies of simulated disks. */
@@ -47,12 +35,15 @@ final class OfflineTools {
   private static final Pattern LOST_KEY = Pattern.compile("lost key: (\\S+)");
   private static final Pattern UNCERTAIN_KEY = Pattern.compile("uncertain key: (\\S+)");
 
+  /** The tools' clock, by which a restored cluster begins at the index 1.8e15. */
+  private static final long NOW_MILLIS = 1_800_000_000_000L;
+
   private final SimWorld world;
 
   /**
    * The result of a restore.
    *
-   * @param entries what the restored node serves; null if the tool has failed
+   * @param entries what the restored cluster serves; null if the tool has failed
    */
   record Restored(String output, @Nullable List<KvEntry> entries) {
     SortedSet<String> lostKeys() {
@@ -117,12 +108,11 @@ final class OfflineTools {
 
   Restored salvage(SimNode node) {
     return inTemporaryDirectory(
-        root -> restore(root, copy(node, root).toString(), "--skip-damaged", "--uncommitted"));
+        root -> restore(root, copy(node, root).toString(), "--skip-damaged"));
   }
 
   Restored restore(SimNode node) {
-    return inTemporaryDirectory(
-        root -> restore(root, copy(node, root).toString(), "--uncommitted"));
+    return inTemporaryDirectory(root -> restore(root, copy(node, root).toString()));
   }
 
   Restored restore(BackupDownload backup) {
@@ -139,10 +129,6 @@ final class OfflineTools {
     return new Restored(output, output.contains("restored the state") ? serve(target) : null);
   }
 
-  /**
-   * Starts a restored node, writes to it, and returns the entries of its backup. The checkers
-   * follow one cluster, so they do not observe this one.
-   */
   private List<KvEntry> serve(Path directory) throws IOException {
     SortedMap<String, byte[]> files = new TreeMap<>();
     try (Stream<Path> paths = Files.list(directory)) {
@@ -150,41 +136,7 @@ final class OfflineTools {
         files.put(String.valueOf(path.getFileName()), Files.readAllBytes(path));
       }
     }
-    SimDisk disk = SimDisk.holding(world.timeline(), files);
-    SimNode node = new SimNode(environment(disk), 1, 0, (failed, failure) -> {});
-    node.installProgram(FormatLevel.NEWEST.number());
-    node.start();
-    ClientNetwork clients = new ClientNetwork(world.timeline(), new Xoshiro256(1), List.of(node));
-    WriteProbe probe = new WriteProbe(clients, world.timeline(), 1);
-    probe.begin();
-    RecoveryPhase.await(world, 20 * Timeline.SECOND, "a restored node fails", probe::isServed);
-    BackupDownload backup = new BackupDownload(world.timeline(), node, 0);
-    RecoveryPhase.await(world, 20 * Timeline.SECOND, "its backup fails", backup::isComplete);
-    return backup.entries();
-  }
-
-  private NodeEnvironment environment(SimDisk disk) {
-    NodeId id = new NodeId(1);
-    Timeline timeline = world.timeline();
-    NetworkFaults faults = new NetworkFaults(new Xoshiro256(1));
-    return new NodeEnvironment(
-        id,
-        Launch.founder(id, 1),
-        timeline,
-        disk,
-        new SimNetwork(timeline, faults, ignoring(SimNetwork.Tap.class), 1),
-        world.tuning(),
-        ignoring(PortObserver.class),
-        world.valuePlan(),
-        ValueChecker.watching(
-            id,
-            disk,
-            new ValueChecker.Dependencies(
-                timeline,
-                world.violations(),
-                world.eventCounts(),
-                () -> FormatLevel.NEWEST.number())),
-        warning -> {});
+    return new RestoredCluster(world, files).serve(NOW_MILLIS * 1_000);
   }
 
   /** An observer whose methods do nothing. */
@@ -209,7 +161,7 @@ final class OfflineTools {
   private static String run(Path root, String... words) {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream printer = new PrintStream(output, true, StandardCharsets.UTF_8);
-    Tools.run(words, printer, printer);
+    Tools.run(words, printer, printer, () -> 0, NOW_MILLIS, task -> {}, Surroundings.NONE);
     // A seed's story must be the same in each run, so it has no real paths or times.
     return output
         .toString(StandardCharsets.UTF_8)

@@ -457,7 +457,9 @@ final class Operator {
     }
   }
 
-  /** A restore drops keys with a lease. The last probe may or may not have been committed. */
+  /**
+   * Keys with a lease are dropped or may expire. The last probe may or may not have been committed.
+   */
   private static SortedMap<String, KvValue> restorable(List<KvEntry> entries) {
     SortedMap<String, KvValue> values = new TreeMap<>();
     for (KvEntry entry : entries) {

@@ -28,5 +28,6 @@ class ForkDrillTest {
 
     assertThat(world.violations().first()).isNull();
     assertThat(world.eventCounts().of(EventCounts.Kind.FORK_FOUND)).isEqualTo(1);
+    assertThat(world.eventCounts().of(EventCounts.Kind.RESTORED_CLUSTER_GROWN)).isEqualTo(1);
   }
 }

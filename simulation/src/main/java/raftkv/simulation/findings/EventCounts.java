@@ -82,6 +82,7 @@ public final class EventCounts {
     DISK_ENLARGED,
     LOST_KEY_REPLACED,
     SALVAGED,
+    RESTORED_CLUSTER_GROWN,
     KILL,
     POWER_CUT,
     GRACEFUL_STOP,
