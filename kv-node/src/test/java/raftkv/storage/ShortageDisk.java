@@ -13,10 +13,12 @@ import raftkv.ports.DiskFile;
 
 /**
  * A disk that, while it is told to, refuses every call that needs space or descriptors once. A
- * write fails after three quarters of its bytes, as on a full file system with copy on write.
+ * write fails after three quarters of its sectors, as on a full file system with copy on write.
  * Forces succeed.
  */
 public final class ShortageDisk implements Disk {
+  private static final int SECTOR = 512;
+
   private final Disk disk;
   private final Set<String> refused = new HashSet<>();
   private boolean scarce;
@@ -127,7 +129,7 @@ public final class ShortageDisk implements Disk {
         return;
       }
       ByteBuffer first = buffers[0];
-      first.limit(first.position() + first.remaining() / 4 * 3);
+      first.limit(first.position() + first.remaining() / 4 * 3 / SECTOR * SECTOR);
       file.write(new ByteBuffer[] {first}, offset);
       throw new IOException("No space left on device");
     }

@@ -297,8 +297,10 @@ final class FaultSchedule {
     if (!world.budget().mayDoubt(node)) {
       return;
     }
-    long kind = draw(0, 3);
-    if (kind == 0) {
+    long kind = draw(0, 4);
+    if (kind == 4 && node.isUp()) {
+      harmLastWrite(node);
+    } else if (kind == 0) {
       if (!happens(EventCounts.Kind.DAMAGE)) {
         return;
       }
@@ -316,6 +318,25 @@ final class FaultSchedule {
       }
       world.loseVolume(node);
     }
+  }
+
+  /** Tears a sector during the node's next force, or damages that write once it is acknowledged. */
+  private void harmLastWrite(SimNode node) {
+    int run = node.starts();
+    boolean tears = draw(0, 2) == 0;
+    long delayNanos = tears ? 0 : draw(1, 10) * Timeline.MILLI;
+    Runnable harm =
+        () -> {
+          if (over || !node.isUp() || node.starts() != run || !world.budget().mayDoubt(node)) {
+            return;
+          }
+          if (tears && happens(EventCounts.Kind.TORN_SECTOR)) {
+            world.tearSector(node);
+          } else if (!tears && happens(EventCounts.Kind.DAMAGED_LAST_WRITE)) {
+            world.damageLastWrite(node);
+          }
+        };
+    node.disk().faults().duringForce(0, () -> timeline.after(delayNanos, harm));
   }
 
   private void slowDisk(SimNode node) {

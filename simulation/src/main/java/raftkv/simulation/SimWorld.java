@@ -576,7 +576,26 @@ public final class SimWorld {
       end(node, SimNode.End.KILLED);
     }
     int bits = (int) Xoshiro256.between(faultRandom, 1, 4);
-    for (BitRot.Place place : new BitRot(node.disk(), faultRandom).flip(bits)) {
+    restartDamaged(node, new BitRot(node.disk(), faultRandom).flip(bits));
+  }
+
+  /** Cuts the power of a running node, and flips a bit of the last write to its log. */
+  void damageLastWrite(SimNode node) {
+    end(node, SimNode.End.POWER_CUT);
+    restartDamaged(node, new BitRot(node.disk(), faultRandom).flipLastWrite());
+  }
+
+  /** Cuts the power of a running node so that a sector of its log is half written. */
+  void tearSector(SimNode node) {
+    budget.doubt(node);
+    checker.damaged(node.id());
+    node.disk().faults().tearSector();
+    end(node, SimNode.End.POWER_CUT);
+    restartDamaged(node, List.of());
+  }
+
+  private void restartDamaged(SimNode node, List<BitRot.Place> flipped) {
+    for (BitRot.Place place : flipped) {
       budget.doubt(node);
       checker.damaged(node.id());
       trace.add(TraceEvent.DISK_DAMAGED, node.id().value(), place.offset(), place.segment(), 0);

@@ -26,9 +26,11 @@ import raftkv.storage.io.Shortages;
  *     |
  *     +- a record or header after P proves that P was already forced
  *     |    -> acknowledged data is damaged: refused, with file and offset
+ *     +- no crash explains the bytes at P (see LastWrite)
+ *     |    -> they may have been acknowledged: refused
  *     +- the segment is closed, and its successor is missing
  *     |    -> damage: refused
- *     +- there are bytes after P that are not zero
+ *     +- there are other bytes after P that are not zero
  *     |    -> a torn tail, never acknowledged: zeroed, with a warning
  *     +- there are only zeros -> a clean end
  *   then: write again what may not be forced, force, write a marker, force;
@@ -40,8 +42,8 @@ import raftkv.storage.io.Shortages;
  * without writing it (safety rule 6.10).
  *
  * <p>Zeroing can be repeated after a crash: the chain still ends at P. It keeps old records from
- * being read again after new ones of the same length (safety rule 6.7). If its force fails, the
- * marker does this instead: old records do not continue its number and chain.
+ * being read again after new ones of the same length (safety rule 6.7). And it keeps old bytes from
+ * showing through the next torn write, which would then look damaged.
  */
 public final class LogRecovery {
   private final DataDirectory directory;
@@ -212,8 +214,7 @@ public final class LogRecovery {
       replay.enter(segment, header, before == null);
       LogReplay.End end = replay.follow(segment);
       if (!end.closed()) {
-        refuseForcedDamage(segment, end.offset(), segment.proofOfForceAfter(end.offset()));
-        refuseForcedDamage(segment, end.offset(), segment.damagedMarkerAfter(end.offset()));
+        refuseDamage(segment, end.offset());
         Tail tail = new Tail(segment.number(), segment.sizeBytes(), end, Unforced.of(segment, end));
         refuseLaterSegments(segment, end.offset(), left);
         replay.checkComplete(segment);
@@ -234,7 +235,10 @@ public final class LogRecovery {
    */
   private Tail notEntered(SegmentImage segment, @Nullable Unforced before, List<Long> behind)
       throws IOException {
-    refuseForcedDamage(segment, 0, segment.proofOfForceAfter(0));
+    int proof = segment.proofOfForceAfter(0);
+    if (proof >= 0) {
+      throw Segments.damaged(segment.file(), 0, Segments.notTorn(proof));
+    }
     refuseLaterSegments(segment, 0, behind);
     replay.checkComplete(segment);
     if (!WalConfig.isSegmentSize(segment.sizeBytes())) {
@@ -252,9 +256,10 @@ public final class LogRecovery {
     return new Tail(segment.number(), sizeBytes, LogReplay.End.OF_NOTHING, before);
   }
 
-  private void refuseForcedDamage(SegmentImage segment, int offset, int proof) {
-    if (proof >= 0) {
-      throw Segments.damaged(segment.file(), offset, Segments.notTorn(proof));
+  private static void refuseDamage(SegmentImage segment, int offset) {
+    String damage = segment.damageAt(offset);
+    if (damage != null) {
+      throw Segments.damaged(segment.file(), offset, damage);
     }
   }
 
@@ -298,16 +303,31 @@ public final class LogRecovery {
     if (to == from) {
       return null;
     }
-    int length = Layout.roundUp(to, Layout.SECTOR) - from;
     try (DiskFile file = FileAccess.open(disk, Segments.name(tail.segment))) {
-      file.write(Segments.zeros(length), from);
-      file.force();
+      zero(file, from, Layout.roundUp(to, Layout.SECTOR), segment.sizeBytes() - Layout.SECTOR);
     }
     warnings.accept(
         segment.file()
             + (": torn tail cut at offset " + from + ": " + (to - from))
             + " bytes that were never acknowledged");
     return new RecoveredLog.TornTail(segment.file(), from, to - from);
+  }
+
+  /**
+   * If the force of the zeros fails, the next start reads them from the page cache, although the
+   * disk has the old bytes. So a flag in the segment's last sector, which no batch uses, extends
+   * the torn tail until they are durable. That start then zeroes all of it again.
+   */
+  private static void zero(DiskFile file, int from, int to, int lastSector) throws IOException {
+    if (from < lastSector) {
+      ByteBuffer flag = ByteBuffer.allocate(Layout.SECTOR).put(0, (byte) 1);
+      file.write(new ByteBuffer[] {flag}, lastSector);
+      file.force();
+      file.write(Segments.zeros(Math.min(to, lastSector) - from), from);
+      file.force();
+    }
+    file.write(Segments.zeros(Layout.SECTOR), lastSector);
+    file.force();
   }
 
   /** Without space for the marker, the log writes it later, as it does while it runs. */

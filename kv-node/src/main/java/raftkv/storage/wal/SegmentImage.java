@@ -205,12 +205,28 @@ final class SegmentImage {
   }
 
   /**
+   * Says why the end of the chain at {@code offset} is damage; null if a crash explains it. (After
+   * a crash, one copy of a marker is intact, or none was written.)
+   */
+  @Nullable String damageAt(int offset) {
+    int proof = proofOfForceAfter(offset);
+    proof = proof >= 0 ? proof : damagedMarkerAfter(offset);
+    if (proof >= 0) {
+      return Segments.notTorn(proof);
+    }
+    return LastWrite.isDamaged(this, offset)
+        ? "corrupt data, not a torn write: the last write may have been acknowledged"
+        : null;
+  }
+
+  /**
    * Whether forced bytes may be lost after {@code offset} although no intact record proves it:
-   * there is an unreadable page, or a marker of which neither copy is intact. (After a crash, one
-   * copy of a marker is intact, or none was written.)
+   * there is an unreadable page, a marker of which neither copy is intact, or a damaged last write.
    */
   boolean mayHideForcedDataAfter(int offset) {
-    return unreadableEnd > offset || damagedMarkerAfter(offset) >= 0;
+    return unreadableEnd > offset
+        || damagedMarkerAfter(offset) >= 0
+        || LastWrite.isDamaged(this, offset);
   }
 
   /** Whether some pages could not be read, or the end of the file is missing. */

@@ -17,8 +17,8 @@ import raftkv.storage.DumpLine;
  * Lists the records of all segment files in order, and the damage in them. Whether a node would
  * start is decided by {@link LogRecovery}, not here.
  *
- * <p>Where no intact record follows, it searches the file for the next one. If that one proves that
- * the gap was forced, the gap is damage, else a torn tail. Only reads.
+ * <p>Where no intact record follows, it searches the file for the next one. A gap or a bad batch is
+ * damage or a torn tail by the rule of a start. Only reads.
  */
 public final class WalDump {
   private final Disk disk;
@@ -130,7 +130,7 @@ public final class WalDump {
       if (record == null) {
         return;
       }
-      record(file, image, record);
+      record(file, image, record, behind);
       offset = endOf(record);
     }
   }
@@ -165,9 +165,9 @@ public final class WalDump {
   }
 
   private void gap(String file, SegmentImage image, int offset, int next) {
-    int proof = image.proofOfForceAfter(offset);
-    if (proof >= 0) {
-      damage(file, offset, Segments.notTorn(proof));
+    String damage = image.damageAt(offset);
+    if (damage != null) {
+      damage(file, offset, damage);
     } else {
       tail(file, offset, next - offset);
     }
@@ -178,7 +178,7 @@ public final class WalDump {
     if (behind.stream().anyMatch(this::wasEntered)) {
       damage(file, offset, "the end-of-segment record is missing");
     } else if (bytes > 0) {
-      tail(file, offset, bytes);
+      gap(file, image, offset, offset + bytes);
     }
   }
 
@@ -197,7 +197,7 @@ public final class WalDump {
             .with("what", "torn write: never acknowledged, truncated at the next start"));
   }
 
-  private void record(String file, SegmentImage image, RecordHeader record) {
+  private void record(String file, SegmentImage image, RecordHeader record, List<Long> behind) {
     boolean follows = record.chain() == chain && record.number() == nextRecord;
     if (nextRecord >= 0 && !follows) {
       damage(file, record.offset(), "the record does not continue the previous one");
@@ -215,14 +215,22 @@ public final class WalDump {
             .with("bytes", record.payload().sizeBytes())
             .with("forcedUpTo", record.knownForced());
     lines.accept(state(withChange(line, record.change()), record.state()));
-    if (image.holds(record)) {
-      entries(file, record, Bytes.wrap(image.payload(record)));
-    } else {
+    if (!image.holds(record)) {
       damage(file, record.offset(), "the record extends past the end of the file");
+    } else if (isTorn(image, record, behind)) {
+      tail(file, record.offset(), record.end() - record.offset());
+    } else {
+      entries(file, record, Bytes.wrap(image.payload(record)));
     }
     chain = record.checksum();
     nextRecord = record.number() + 1;
     closed = record.kind() == RecordKind.CLOSE;
+  }
+
+  private boolean isTorn(SegmentImage image, RecordHeader record, List<Long> behind) {
+    return LastWrite.isTorn(image, record)
+        && image.damageAt(record.offset()) == null
+        && behind.stream().noneMatch(this::wasEntered);
   }
 
   private void entries(String file, RecordHeader record, Bytes payload) {

@@ -22,8 +22,7 @@
  *   <li>Each record names its own place and the record before it. What does not continue this chain
  *       is not part of the log.
  *   <li>Every record says up to which offset everything was forced when it was written. Damage
- *       before that offset is refused. Damage after it was never acknowledged, and is cut with a
- *       warning.
+ *       before that offset is refused. After it, only what a crash explains is cut, with a warning.
  *   <li>After a failed write or force, nothing more is written.
  * </ul>
  *

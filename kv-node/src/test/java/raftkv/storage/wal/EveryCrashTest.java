@@ -58,7 +58,7 @@ final class EveryCrashTest {
           new CrashSearch<>(BOUNDS, new CrashScript(timing), ShortageDisk.first());
       search.run();
       System.out.println("crashes of the log on a scarce disk, " + timing + ": " + search);
-      assertThat(search.states()).isGreaterThan(30_000);
+      assertThat(search.states()).isGreaterThan(25_000);
     }
   }
 

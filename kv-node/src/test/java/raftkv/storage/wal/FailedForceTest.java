@@ -1,6 +1,7 @@
 package raftkv.storage.wal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static raftkv.storage.wal.WalFixture.entries;
 import static raftkv.storage.wal.WalFixture.entry;
@@ -9,11 +10,13 @@ import static raftkv.storage.wal.WalFixture.vote;
 import static raftkv.storage.wal.WalFixture.write;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.errors.StorageFailure;
 import raftkv.raft.DurableState;
+import raftkv.raft.LogEntry;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.PowerCutOutcome;
 
@@ -70,7 +73,7 @@ final class FailedForceTest {
    */
   @Test
   void bytesThatAFailedForceDidNotZeroStayDead() {
-    for (int forces = 0; forces < 4; forces++) {
+    for (int forces = 0; forces < 6; forces++) {
       disk = new MemoryDisk();
       WalFixture node = new WalFixture(disk, CONFIG);
       node.run();
@@ -84,7 +87,7 @@ final class FailedForceTest {
       disk.guard(failForceAfter(forces));
       StorageFailure failed =
           catchThrowableOfType(StorageFailure.class, () -> new WalFixture(disk, CONFIG));
-      assertThat(failed == null).as("a start has three forces").isEqualTo(forces == 3);
+      assertThat(failed == null).as("this start has five forces").isEqualTo(forces == 5);
       disk = disk.afterKill();
 
       WalFixture next = new WalFixture(disk, CONFIG);
@@ -93,6 +96,33 @@ final class FailedForceTest {
 
       assertThat(afterPowerCut().entries().toList().get(1)).isEqualTo(entry(2, 1, 300));
     }
+  }
+
+  /** Old bytes would show through the next torn write, and make it look damaged. */
+  @Test
+  void aTornWriteAfterAFailedZeroingIsNotDamage() {
+    for (int forces = 0; forces < 5; forces++) {
+      for (long sectors : new long[] {0b1, 0b11, 0b101, 0x7FFF_FFFFL}) {
+        disk = new MemoryDisk();
+        tear(new WalFixture(disk, CONFIG), entry(1, 1, 30_000), ~0b10L);
+        disk.guard(failForceAfter(forces));
+        assertThatThrownBy(() -> new WalFixture(disk, CONFIG)).isInstanceOf(StorageFailure.class);
+        disk = disk.afterKill();
+
+        tear(new WalFixture(disk, CONFIG), entry(1, 2, 16_000), sectors);
+
+        assertThat(afterPowerCut().entries().toList()).isEmpty();
+      }
+    }
+  }
+
+  /** Cuts the power during the write of an entry, of which those sectors survive. */
+  private void tear(WalFixture node, LogEntry entry, long sectors) {
+    node.run();
+    node.wal.append(write(1, term(entry.term()), List.of(entry), 0));
+    disk.guard(MemoryDisk.Guard.cutPowerBefore("force"));
+    assertThatThrownBy(node::run).isInstanceOf(MemoryDisk.PowerCut.class);
+    disk = disk.crash(PowerCutOutcome.sectorsOfLastWrite(sectors));
   }
 
   private RecoveredLog afterPowerCut() {

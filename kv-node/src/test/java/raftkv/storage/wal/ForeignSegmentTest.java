@@ -92,7 +92,12 @@ final class ForeignSegmentTest {
     seal(file, 8704, 124);
     disk.damage(FIRST, file);
 
-    assertThat(restarted().recovered.entries().toList()).isEmpty();
+    refused(
+        ExitCode.DAMAGED,
+        "the log is damaged: disk/"
+            + FIRST
+            + " at offset 8704: corrupt data, not a torn write: the last write may have been"
+            + " acknowledged; nothing was changed");
   }
 
   private void promised(Write write) {

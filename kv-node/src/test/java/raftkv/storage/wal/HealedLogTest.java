@@ -209,14 +209,15 @@ final class HealedLogTest {
     MemoryDisk written = new MemoryDisk();
     WalFixture log = new WalFixture(written);
     for (int i = 1; i <= 3; i++) {
-      log.appendAndRun(WalFixture.write(i, WalFixture.term(1), WalFixture.entries(i, 1, 1, 50), 0));
+      log.appendAndRun(
+          WalFixture.write(i, WalFixture.term(1), WalFixture.entries(i, 1, 1, 500), 0));
     }
     String name = "segment-0000000001.wal";
     byte[] file = written.contents(name);
     int torn = lastBatch(file, file.length);
     int lost = lastBatch(file, torn);
     Arrays.fill(file, lost, torn, (byte) 0);
-    Arrays.fill(file, torn + RecordHeader.SIZE_BYTES, file.length, (byte) 0);
+    Arrays.fill(file, torn + Layout.SECTOR, file.length, (byte) 0);
     MemoryDisk disk = written.crash(PowerCutOutcome.none());
     disk.damage(name, file);
 

@@ -132,7 +132,7 @@ final class LogRecoveryTest {
 
   /** Number, place and checksum are right, but the record was written after another one. */
   @Test
-  void ignoresRecordsThatDoNotContinueTheChain() {
+  void refusesRecordsThatDoNotContinueTheChain() {
     WalFixture other = promised(write(1, term(1), entries(1, 1, 1, 50), 0));
     other.appendAndRun(write(2, term(1), entries(2, 1, 1, 50), 0));
     byte[] stale = disk.contents(FIRST);
@@ -142,10 +142,7 @@ final class LogRecoveryTest {
     System.arraycopy(stale, 9216, file, 9216, 512);
     disk.damage(FIRST, file);
 
-    RecoveredLog log = restarted().recovered;
-
-    assertThat(log.entries().toList()).isEqualTo(entries(1, 1, 1, 60));
-    assertThat(log.facts().tornTail()).isNotNull();
+    assertThat(failure(ExitCode.DAMAGED)).hasMessageContaining("at offset 9216: corrupt data");
   }
 
   @Test
@@ -161,20 +158,6 @@ final class LogRecoveryTest {
             + FIRST
             + " at offset 8704: corrupt data, not a torn write: the record at offset 12288"
             + " shows that it was fsynced; nothing was changed");
-  }
-
-  /** The one double fault that is not detected; docs/internals/storage-format.md describes it. */
-  @Test
-  void treatsDamageInTheLastUnmarkedBatchAsATornTail() {
-    WalFixture node = promised(write(1, term(1), entries(1, 1, 1, 50), 0));
-    node.appendAndRun(write(2, term(1), entries(2, 1, 1, 50), 0));
-    disk = disk.crash(PowerCutOutcome.none());
-    flip(FIRST, 9216 + 200);
-
-    WalFixture again = restarted();
-
-    assertThat(again.recovered.entries().toList()).isEqualTo(entries(1, 1, 1, 50));
-    assertThat(again.warnings).hasSize(1);
   }
 
   @Test

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.errors.ExitCode;
+import raftkv.errors.StorageFailure;
 import raftkv.storage.MemoryDisk;
 import raftkv.storage.MemoryDisk.PowerCut;
 import raftkv.storage.PowerCutOutcome;
@@ -50,7 +52,7 @@ final class WalCrashTest {
     assertThat(starts).isGreaterThan(400);
   }
 
-  /** Cuts the last write at every byte, which no disk would do. */
+  /** Cuts the last write at every byte. Inside a sector, that may count as damage. */
   @Tag("long")
   @Test
   void startsWithEverythingPersistedWhereverTheLastWriteIsCut() {
@@ -62,12 +64,15 @@ final class WalCrashTest {
           bytes == WalFixture.SMALL.segmentSizeBytes() ? 997 : 1; // zeros at the end of the file
       for (int at = 0; at < bytes; at += step) {
         MemoryDisk left = life.disk.crash(PowerCutOutcome.cutLastWriteAt(at));
-        WalFixture node = new WalFixture(left);
-
-        assertThat(PromisedStates.State.of(node.recovered))
-            .as("at call %d, byte %d", calls, at)
-            .isIn(life.allowed());
-        cuts++;
+        try {
+          assertThat(PromisedStates.State.of(new WalFixture(left).recovered))
+              .as("at call %d, byte %d", calls, at)
+              .isIn(life.allowed());
+          cuts++;
+        } catch (StorageFailure refused) {
+          assertThat(refused.exitCode()).isEqualTo(ExitCode.DAMAGED);
+          assertThat(at % Layout.SECTOR).as("at call %d, byte %d", calls, at).isNotZero();
+        }
       }
       life = Life.until(calls);
     }

@@ -311,6 +311,12 @@ public final class BusyCluster {
     checker.damaged(new NodeId(node));
   }
 
+  /** Flips a bit in the last write to the log of a node that has lost its power. */
+  void damageLastWrite(int node) {
+    new BitRot(node(node).disk(), random).flipLastWrite();
+    checker.damaged(new NodeId(node));
+  }
+
   /** Runs the cluster until a node that was started accepts requests. */
   Requests awaitRequests(int node) {
     SimNode started = nodes.get(node - 1);

@@ -4,18 +4,23 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import raftkv.simulation.disk.SimDisk;
+import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.storage.DataDirectory;
 
 /**
- * Cuts the power of a follower while it writes large batches and snapshots. Random power cuts
+ * Cuts the power during large batches and snapshots, and just after a write. Random power cuts
  * rarely hit these moments, and a torn tail that stays rarely does harm within one seed. Each
  * method returns its failure or null, unless one of the cluster's checkers throws a violation
  * first.
  */
 public final class PowerCutCheck {
+  private static final int NODES = 3;
+  private static final long READMISSION_NANOS = 3 * Timeline.SECOND;
   private static final int ROUNDS = 6;
   private static final int PUTS = 20;
   private static final int VALUE_BYTES = 2_000;
@@ -66,6 +71,36 @@ public final class PowerCutCheck {
       cluster.runFor(SETTLE_NANOS);
     }
     return null;
+  }
+
+  /**
+   * All nodes lose their power just after an acknowledgement, and one finds that write damaged. No
+   * marker proves that it was forced, but the node must not drop it (safety rule 6.1).
+   */
+  public static @Nullable String ofAllWithADamagedLastWrite(long seed) {
+    BusyCluster cluster = BusyCluster.atNewestLevel(seed);
+    for (int round = 0; round < ROUNDS; round++) {
+      int damaged = (int) cluster.between(1, NODES);
+      if (!writes(cluster, cluster.leader())) {
+        return "damaged last write: no write succeeds in round " + round;
+      }
+      cluster.runFor(cluster.between(0, 3) * Timeline.MILLI);
+      IntStream.rangeClosed(1, NODES).forEach(id -> cluster.node(id).end(SimNode.End.POWER_CUT));
+      cluster.damageLastWrite(damaged);
+      IntStream.rangeClosed(1, NODES).forEach(id -> cluster.node(id).start());
+      if (!writes(cluster, damaged)) {
+        return "damaged last write: node " + damaged + " does not serve again";
+      }
+      cluster.runFor(READMISSION_NANOS);
+    }
+    return null;
+  }
+
+  private static boolean writes(BusyCluster cluster, int node) {
+    AtomicBoolean applied = new AtomicBoolean();
+    cluster.put(node, VALUE_BYTES, index -> applied.set(true));
+    cluster.runUntil(applied::get);
+    return applied.get();
   }
 
   private static SortedMap<String, ByteBuffer> segments(SimDisk disk) {

@@ -8,13 +8,14 @@ import raftkv.raft.Xoshiro256;
 import raftkv.storage.DataDirectory;
 
 /**
- * Flips bits on a disk; in the log, only in data that a later record proves to have been forced.
- * Damage behind that cannot be told from a torn tail. Of the log's format, this class knows only
- * the field of a record that holds the length of the forced data.
+ * Flips bits on a disk. In the log, it flips them in data that a later record proves to have been
+ * forced, or in the last write. Of the log's format, this class knows only two fields of a record:
+ * the size of its entries, and the length of the forced data.
  */
 public final class BitRot {
   private static final String SUFFIX = ".wal";
   private static final int RECORD_MAGIC = 0x524b5642;
+  private static final int PAYLOAD_BYTES_OFFSET = 20;
   private static final int KNOWN_FORCED_OFFSET = 44;
   private static final int HEADER_BYTES = 128;
 
@@ -31,12 +32,7 @@ public final class BitRot {
 
   /** Flips some bits near each other. Flips none if no data is proven to have been forced. */
   public List<Place> flip(int bits) {
-    List<String> segments = new ArrayList<>();
-    for (String name : disk.list()) {
-      if (name.startsWith(DataDirectory.SEGMENT_PREFIX) && name.endsWith(SUFFIX)) {
-        segments.add(name);
-      }
-    }
+    List<String> segments = segments();
     List<Place> flipped = new ArrayList<>();
     int chosen = segments.isEmpty() ? 0 : draw(segments.size());
     SimFile file = segments.isEmpty() ? null : disk.durableFile(segments.get(chosen));
@@ -50,7 +46,54 @@ public final class BitRot {
     return flipped;
   }
 
-  /** Whether a byte is durable, and damage to it cannot be mistaken for a torn tail. */
+  /**
+   * Flips a bit in a record that no later one proves to have been forced. Spares records with a
+   * sector of zeros, which cannot be told from torn ones. Called after a power cut.
+   */
+  public List<Place> flipLastWrite() {
+    List<String> segments = segments();
+    for (int chosen = segments.size() - 1; chosen >= 0; chosen--) {
+      SimFile file = disk.file(segments.get(chosen));
+      ByteBuffer bytes = file.durableBytes();
+      int at = forcedBytes(bytes);
+      if (at == 0) {
+        continue;
+      }
+      if (at + HEADER_BYTES > bytes.capacity() || bytes.getInt(at) != RECORD_MAGIC) {
+        break;
+      }
+      int length = HEADER_BYTES + bytes.getInt(at + PAYLOAD_BYTES_OFFSET);
+      if (length < 0 || length > bytes.capacity() - at || hasZeroSector(bytes, at, at + length)) {
+        break;
+      }
+      int offset = at + draw(length);
+      file.damage(offset, 1 << draw(8));
+      return List.of(new Place(chosen, offset));
+    }
+    return List.of();
+  }
+
+  private static boolean hasZeroSector(ByteBuffer bytes, int from, int to) {
+    ByteBuffer zeros = ByteBuffer.allocate(SimFile.SECTOR);
+    for (int at = from; at < to; at += SimFile.SECTOR) {
+      if (bytes.slice(at, SimFile.SECTOR).equals(zeros)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private List<String> segments() {
+    List<String> segments = new ArrayList<>();
+    for (String name : disk.list()) {
+      if (name.startsWith(DataDirectory.SEGMENT_PREFIX) && name.endsWith(SUFFIX)) {
+        segments.add(name);
+      }
+    }
+    return segments;
+  }
+
+  /** Whether a byte is durable; in the log, whether a later record proves that too. */
   public boolean canFlip(String name, int offset) {
     SimFile file = disk.durableFile(name);
     if (file == null || !disk.names().contains(name) || !file.equals(disk.file(name))) {

@@ -30,6 +30,7 @@ public final class DiskFaults {
   private long deniedUntilNanos;
   private boolean wasDenied;
   private @Nullable WriteFault writeFault;
+  private boolean tearsSector;
   private int forcesToTask;
   private @Nullable Runnable taskInForce;
 
@@ -81,6 +82,17 @@ public final class DiskFaults {
     WriteFault fault = writeFault;
     writeFault = null;
     return fault;
+  }
+
+  /** Makes the next power cut leave a sector of the log half written, which counts as damage. */
+  public void tearSector() {
+    tearsSector = true;
+  }
+
+  boolean takeTornSector() {
+    boolean tears = tearsSector;
+    tearsSector = false;
+    return tears;
   }
 
   /** Whether a later write will be lost or misdirected. */

@@ -217,6 +217,12 @@ public final class SimDisk implements Disk {
   public void losePower() {
     settleAtEnd();
     PowerCutLoss loss = PowerCutLoss.draw(random);
+    if (faults.takeTornSector()) {
+      loss = PowerCutLoss.NOTHING;
+      visibleFiles.entrySet().stream()
+          .filter(file -> file.getKey().endsWith(LOG_SUFFIX))
+          .forEach(file -> file.getValue().tearSector(random));
+    }
     entries.losePower(loss, random);
     unforcedNames.clear();
     visibleFiles.clear();

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import raftkv.raft.Xoshiro256;
 
 /** The contents of one file: as a reader sees them, and as they are durable. */
 public final class SimFile {
@@ -159,6 +160,21 @@ public final class SimFile {
     for (Unforced write : unforced) {
       see(write.offset, write.bytes);
     }
+  }
+
+  /**
+   * Makes one sector of the last unforced write end in the middle, in the power cut that follows.
+   */
+  void tearSector(RandomGenerator random) {
+    if (unforced.isEmpty() || unforced.get(unforced.size() - 1).bytes.length == 0) {
+      return;
+    }
+    Unforced last = unforced.get(unforced.size() - 1);
+    byte[] torn = last.bytes.clone();
+    int from = (int) Xoshiro256.between(random, 0, torn.length - 1L);
+    Arrays.fill(torn, from, Math.min(torn.length, (from / SECTOR + 1) * SECTOR), (byte) 0);
+    unforced.set(unforced.size() - 1, new Unforced(last.offset, torn));
+    damaged = true;
   }
 
   /** Handles a power cut: each unforced sector survives or is lost. */

@@ -5,8 +5,8 @@
  * <p>A {@link raftkv.simulation.disk.SimDisk} records the begin and end of every call, on the clock
  * of the worker that made it. A power cut keeps the effect of ended calls, a part of the call under
  * way, and nothing of later ones. Each 512-byte sector that was written and not forced survives or
- * is lost at random. Of the directory changes that were not forced, the first ones survive, up to a
- * random point.
+ * is lost at random; a sector that is half written is a separate fault. Of the directory changes
+ * that were not forced, the first ones survive, up to a random point.
  *
  * <p>{@link raftkv.simulation.disk.DiskFaults} decides how long calls take and which of them fail.
  * {@link raftkv.simulation.disk.BitRot} flips bits of stored data.

@@ -97,6 +97,8 @@ public final class EventCounts {
     FULL_DISK,
     WIPED_VOLUME,
     DAMAGE,
+    DAMAGED_LAST_WRITE,
+    TORN_SECTOR,
     LOST_WRITE,
     MISDIRECTED_WRITE,
     LOG_HEALED,

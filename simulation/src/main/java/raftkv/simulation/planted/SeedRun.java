@@ -39,6 +39,7 @@ public final class SeedRun {
           StalledRenewalsCheck::run,
           PowerCutCheck::duringAppends,
           PowerCutCheck::duringSnapshots,
+          PowerCutCheck::ofAllWithADamagedLastWrite,
           DeposedLeaderCheck::cutDuringFsync,
           DeposedLeaderCheck::returnsDamaged,
           DeposedLeaderCheck::hidesLastCommit,
