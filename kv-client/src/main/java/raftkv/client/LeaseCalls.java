@@ -89,7 +89,8 @@ public final class LeaseCalls {
               request::setClientId,
               request::setSeqNum,
               request::setAckSeq,
-              request::setSessionStart);
+              request::setSessionStart,
+              request::setTracksAttempts);
           return request.build();
         };
     return new Operation<>(
@@ -112,7 +113,8 @@ public final class LeaseCalls {
               request::setClientId,
               request::setSeqNum,
               request::setAckSeq,
-              request::setSessionStart);
+              request::setSessionStart,
+              request::setTracksAttempts);
           return request.build();
         };
     return new Operation<>(

@@ -224,7 +224,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
       return operation.given();
     }
     return new SessionFields(
-        own.clientId(), own.seqNum(), session.ackSeq(), session.sessionStart());
+        own.clientId(), own.seqNum(), session.ackSeq(), session.sessionStart(), true);
   }
 
   /** Hands the end of a copy to the loop. */

@@ -12,18 +12,25 @@ import raftkv.client.session.RequestId;
  * @param clientId empty for a request without identity
  * @param ackSeq null in a simple session, which has one request at a time
  * @param sessionStart null if none is known
+ * @param isOwn whether this client chose the identity, and so knows of every attempt (safety rule
+ *     3.3)
  */
 record SessionFields(
-    String clientId, long seqNum, @Nullable Long ackSeq, @Nullable Long sessionStart) {
+    String clientId,
+    long seqNum,
+    @Nullable Long ackSeq,
+    @Nullable Long sessionStart,
+    boolean isOwn) {
   /** Of a request without identity. */
-  static final SessionFields NONE = new SessionFields("", 0, null, null);
+  static final SessionFields NONE = new SessionFields("", 0, null, null, false);
 
   /** The identity that the caller chose; {@link #NONE} if the client has to choose one. */
   static SessionFields of(WriteOptions options) {
     RequestId id = options.id();
     return id == null
         ? NONE
-        : new SessionFields(id.clientId(), id.seqNum(), options.ackSeq(), options.sessionStart());
+        : new SessionFields(
+            id.clientId(), id.seqNum(), options.ackSeq(), options.sessionStart(), false);
   }
 
   /**
@@ -34,9 +41,11 @@ record SessionFields(
       Consumer<String> setClientId,
       LongConsumer setSeqNum,
       LongConsumer setAckSeq,
-      LongConsumer setSessionStart) {
+      LongConsumer setSessionStart,
+      Consumer<Boolean> setTracksAttempts) {
     setClientId.accept(clientId);
     setSeqNum.accept(seqNum);
+    setTracksAttempts.accept(isOwn);
     if (ackSeq != null) {
       setAckSeq.accept(ackSeq);
     }

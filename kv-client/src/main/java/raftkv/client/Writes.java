@@ -41,7 +41,8 @@ final class Writes {
               request::setClientId,
               request::setSeqNum,
               request::setAckSeq,
-              request::setSessionStart);
+              request::setSessionStart,
+              request::setTracksAttempts);
           return request.setRouting(routing(options)).build();
         };
     return new Operation<>(
@@ -81,7 +82,8 @@ final class Writes {
               request::setClientId,
               request::setSeqNum,
               request::setAckSeq,
-              request::setSessionStart);
+              request::setSessionStart,
+              request::setTracksAttempts);
           return request.setRouting(routing(options)).build();
         };
     return new Operation<>(
@@ -104,7 +106,8 @@ final class Writes {
               request::setClientId,
               request::setSeqNum,
               request::setAckSeq,
-              request::setSessionStart);
+              request::setSessionStart,
+              request::setTracksAttempts);
           return request.setRouting(routing(options)).build();
         };
     return new Operation<>(
@@ -142,7 +145,8 @@ final class Writes {
               request::setClientId,
               request::setSeqNum,
               request::setAckSeq,
-              request::setSessionStart);
+              request::setSessionStart,
+              request::setTracksAttempts);
           return request.setRouting(routing(options)).build();
         };
     boolean writes = txn.canWrite();
@@ -167,7 +171,8 @@ final class Writes {
               request::setClientId,
               request::setSeqNum,
               request::setAckSeq,
-              request::setSessionStart);
+              request::setSessionStart,
+              request::setTracksAttempts);
           return request.setRouting(routing(options)).build();
         };
     return new Operation<>(

@@ -26,6 +26,7 @@ public abstract class Call<T> implements Responder<T> {
   private final Errors errors;
   private final Credentials credentials;
   private Function<Refusal, StatusRuntimeException> refusals;
+  private boolean tracksAttempts;
 
   /**
    * Creates the call.
@@ -70,6 +71,16 @@ public abstract class Call<T> implements Responder<T> {
   public final Call<T> refusingWith(Function<Refusal, StatusRuntimeException> translation) {
     refusals = translation;
     return this;
+  }
+
+  /** Records what the request's field {@code tracks_attempts} declares. */
+  public final void setTracksAttempts(boolean declared) {
+    tracksAttempts = declared;
+  }
+
+  @Override
+  public final boolean tracksAttempts(RequestIdentity identity) {
+    return tracksAttempts;
   }
 
   /**
@@ -179,11 +190,6 @@ public abstract class Call<T> implements Responder<T> {
         isAdmitted = guarded.admitRequest();
       }
       return isAdmitted;
-    }
-
-    @Override
-    public boolean tracksAttempts(RequestIdentity identity) {
-      return guarded.isOwnSessionOfJavaClient(identity);
     }
 
     @Override

@@ -30,7 +30,6 @@ import raftkv.raft.Check;
 import raftkv.service.Allowance;
 import raftkv.service.OutboundBudget;
 import raftkv.service.auth.Credentials;
-import raftkv.state.model.RequestIdentity;
 
 /**
  * One incoming call, as all guards and its handler share it. It has the caller's credentials and
@@ -41,8 +40,6 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   static final Attributes.Key<Connection> CONNECTION = Attributes.Key.create("raftkv.outbound");
 
   private static final Context.Key<GuardedCall<?, ?>> CURRENT = Context.key("raftkv.call");
-  private static final Metadata.Key<String> USER_AGENT =
-      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
   private static final Logger LOG = LogManager.getLogger(GuardedCall.class);
 
   /** The worker serializes about a megabyte in this time. */
@@ -82,7 +79,6 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private Runnable onEnd = () -> {};
   private @Nullable Consumer<Refusal> onDrain;
   private boolean ended;
-  private boolean isFromJava;
   private long queuedNanos;
 
   /** While the worker serializes the response, the loop must not touch the call. */
@@ -131,14 +127,6 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
     return credentials;
   }
 
-  /**
-   * Whether a write on this call is in a session that kv-client has opened for itself. Its releases
-   * do not name themselves, and other languages often make ids of the same form.
-   */
-  public boolean isOwnSessionOfJavaClient(RequestIdentity identity) {
-    return isFromJava && identity.isGeneratedByJavaClient();
-  }
-
   void setCredentials(Credentials credentials) {
     this.credentials = credentials;
   }
@@ -157,8 +145,6 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
    */
   @Override
   public void start(ServerCallHandler<Q, A> next, Metadata headers) {
-    String agent = headers.get(USER_AGENT);
-    isFromJava = agent != null && agent.startsWith("grpc-java");
     try {
       context.run(() -> super.start(next, headers));
     } catch (RuntimeException failure) {

@@ -48,14 +48,14 @@ class TranslationTest {
   }
 
   @Test
-  void aStartOfZeroFromTheJavaClientDoesNotCountAsMissing() {
+  void aStartOfZeroCountsAsMissingWhateverTheFormOfTheId() {
     service.answerWrites(new Put.Done(80, 12, 3, false));
     PutRequest.Builder put =
         PutRequest.newBuilder().setKey("k").setValue("v").setClientId("a".repeat(32));
 
     service.kv.put(put.setSeqNum(1).setAckSeq(0).setSessionStart(0).build());
 
-    assertThat(CommandCodec.decode(written().command()).identity().sessionStart()).isEqualTo(1);
+    assertThat(CommandCodec.decode(written().command()).identity().sessionStart()).isZero();
   }
 
   @Test

@@ -16,17 +16,22 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.ClientConfig;
+import raftkv.client.Condition;
 import raftkv.client.DeleteResult;
 import raftkv.client.FateResult;
 import raftkv.client.KvClient;
 import raftkv.client.KvException;
 import raftkv.client.KvValue;
+import raftkv.client.Txn;
+import raftkv.client.TxnOperation;
 import raftkv.client.WriteOptions;
 import raftkv.client.session.Outcome;
 import raftkv.client.session.RequestId;
@@ -122,18 +127,28 @@ class StoredResponsesTest {
   }
 
   @Test
-  void onlyTheOwnSessionsOfTheJavaClientAreToldAboutOneAttempt() throws Exception {
+  void onlyARequestThatTracksItsAttemptsIsToldAboutOne() throws Exception {
     client.put("some", "data");
     setQuota(1);
     try {
       WriteOptions given = WriteOptions.DEFAULT.withWindowedId(new RequestId(HEX_ID, 1), null, 0);
 
       assertThat(outcomeOf(WriteOptions.DEFAULT)).isEqualTo(Outcome.NOT_APPLIED);
+      assertThat(otherWritesOfItsOwnSession()).containsOnly(Outcome.NOT_APPLIED);
       assertThat(outcomeOf(given)).isEqualTo(Outcome.UNKNOWN);
-      assertThat(outcomeFor("grpc-python/1.78.0")).isEqualTo("UNKNOWN");
+      assertThat(outcomeForGrpcJava(false)).isEqualTo("UNKNOWN");
+      assertThat(outcomeForGrpcJava(true)).isEqualTo("NOT_APPLIED");
     } finally {
       setQuota(0);
     }
+  }
+
+  private static Stream<Outcome> otherWritesOfItsOwnSession() {
+    return Stream.<ThrowingCallable>of(
+            () -> client.compareAndSet("k", new Condition.Absent(), KvValue.of("v")),
+            () -> client.txn(Txn.of(TxnOperation.put("k", "v"))),
+            () -> client.openLease(Duration.ofSeconds(60)))
+        .map(write -> catchThrowableOfType(KvException.class, write).outcome());
   }
 
   private static void setQuota(long bytes) {
@@ -148,12 +163,10 @@ class StoredResponsesTest {
         .outcome();
   }
 
-  private static String outcomeFor(String userAgent) throws InvalidProtocolBufferException {
+  private static String outcomeForGrpcJava(boolean tracksAttempts)
+      throws InvalidProtocolBufferException {
     ManagedChannel channel =
-        ManagedChannelBuilder.forTarget(cluster.endpoint(1))
-            .usePlaintext()
-            .userAgent(userAgent)
-            .build();
+        ManagedChannelBuilder.forTarget(cluster.endpoint(1)).usePlaintext().build();
     PutRequest put =
         PutRequest.newBuilder()
             .setKey("k")
@@ -161,6 +174,7 @@ class StoredResponsesTest {
             .setClientId(HEX_ID)
             .setSeqNum(1)
             .setAckSeq(0)
+            .setTracksAttempts(tracksAttempts)
             .build();
     try {
       StatusRuntimeException refused =

@@ -53,14 +53,6 @@ public record RequestIdentity(Bytes clientId, long seqNum, long ackSeq, long ses
     return ackSeq != NO_ACK;
   }
 
-  /**
-   * Whether this has the form of the sessions that every release of kv-client opens for itself:
-   * windowed, with an id of 32 lower-case hex digits.
-   */
-  public boolean isGeneratedByJavaClient() {
-    return isWindowed() && hasGeneratedForm(clientId);
-  }
-
   /** Whether the id has 32 lower-case hex digits. Apply depends on this (ADR 133). */
   public static boolean hasGeneratedForm(Bytes clientId) {
     return clientId.length() == GENERATED_ID_BYTES

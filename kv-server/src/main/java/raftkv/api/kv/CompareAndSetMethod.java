@@ -84,6 +84,11 @@ final class CompareAndSetMethod
   }
 
   @Override
+  boolean tracksAttempts(CompareAndSetRequest request) {
+    return request.getTracksAttempts();
+  }
+
+  @Override
   CompareAndSetResponse response(CompareAndSet.Done done, ResponseHeader header) {
     return response(done).setHeader(header).build();
   }

@@ -43,6 +43,11 @@ final class DeleteMethod extends WriteMethod<DeleteRequest, Delete.Done, DeleteR
   }
 
   @Override
+  boolean tracksAttempts(DeleteRequest request) {
+    return request.getTracksAttempts();
+  }
+
+  @Override
   DeleteResponse response(Delete.Done done, ResponseHeader header) {
     return response(done).setHeader(header).build();
   }

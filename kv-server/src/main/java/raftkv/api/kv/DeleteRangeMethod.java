@@ -46,6 +46,11 @@ final class DeleteRangeMethod
   }
 
   @Override
+  boolean tracksAttempts(DeleteRangeRequest request) {
+    return request.getTracksAttempts();
+  }
+
+  @Override
   DeleteRangeResponse response(Txn.Done done, ResponseHeader header) {
     TxnResult.Removed removed = (TxnResult.Removed) done.result().results().get(0);
     DeleteRangeResponse.Builder response =

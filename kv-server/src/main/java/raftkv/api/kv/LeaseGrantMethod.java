@@ -63,6 +63,11 @@ final class LeaseGrantMethod
   }
 
   @Override
+  boolean tracksAttempts(LeaseGrantRequest request) {
+    return request.getTracksAttempts();
+  }
+
+  @Override
   LeaseGrantResponse response(GrantLease.Done done, ResponseHeader header) {
     return response(done).setHeader(header).build();
   }

@@ -38,6 +38,11 @@ final class LeaseRevokeMethod
   }
 
   @Override
+  boolean tracksAttempts(LeaseRevokeRequest request) {
+    return request.getTracksAttempts();
+  }
+
+  @Override
   LeaseRevokeResponse response(RevokeLease.Done done, ResponseHeader header) {
     return response(done).setHeader(header).build();
   }

@@ -26,7 +26,6 @@ import raftkv.proto.kv.v1.PipelineAnswer;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineResponse;
 import raftkv.service.Allowance;
-import raftkv.state.model.RequestIdentity;
 
 /**
  * One pipeline. At the end of a turn it sends the responses of that turn together. Owned by the
@@ -218,11 +217,6 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
       this.id = id;
       this.requestBytes = requestBytes;
       this.setter = setter;
-    }
-
-    @Override
-    public boolean tracksAttempts(RequestIdentity identity) {
-      return guarded.isOwnSessionOfJavaClient(identity);
     }
 
     @Override

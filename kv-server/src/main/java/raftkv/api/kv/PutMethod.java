@@ -77,6 +77,11 @@ final class PutMethod extends WriteMethod<PutRequest, Put.Done, PutResponse> {
   }
 
   @Override
+  boolean tracksAttempts(PutRequest request) {
+    return request.getTracksAttempts();
+  }
+
+  @Override
   PutResponse response(Put.Done done, ResponseHeader header) {
     return response(done).setHeader(header).build();
   }

@@ -182,13 +182,11 @@ final class RequestFields {
       InvalidRequest.unless(
           ackSeq < seqNum, "ACK_SEQ_INVALID", "ack_seq", "ack_seq must be less than seq_num");
     }
-    RequestIdentity identity =
-        new RequestIdentity(id, seqNum, ackSeq == null ? RequestIdentity.NO_ACK : ackSeq, 0);
-    // Older releases of kv-client may send 0, which must not count as missing (ADR 133).
-    return sessionStart == null
-        ? identity
-        : identity.withSessionStart(
-            sessionStart == 0 && identity.isGeneratedByJavaClient() ? 1 : sessionStart);
+    return new RequestIdentity(
+        id,
+        seqNum,
+        ackSeq == null ? RequestIdentity.NO_ACK : ackSeq,
+        sessionStart == null ? 0 : sessionStart);
   }
 
   private static byte[] utf8(String text) {

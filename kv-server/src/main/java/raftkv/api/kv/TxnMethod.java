@@ -80,6 +80,11 @@ final class TxnMethod extends WriteMethod<TxnRequest, Txn.Done, TxnResponse> {
   }
 
   @Override
+  boolean tracksAttempts(TxnRequest request) {
+    return request.getTracksAttempts();
+  }
+
+  @Override
   TxnResponse response(Txn.Done done, ResponseHeader header) {
     return response(done).setHeader(header).build();
   }

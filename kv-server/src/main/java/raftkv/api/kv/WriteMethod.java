@@ -31,6 +31,8 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
 
   abstract Routing routing(Q request);
 
+  abstract boolean tracksAttempts(Q request);
+
   abstract A response(R done, ResponseHeader header);
 
   /** Makes the response if the command can have another result than the usual one. */
@@ -62,6 +64,7 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
   final void write(KvCommand command, Q request, DataRequests data, long answerBy, Call<A> call) {
     data.fields().checkSize(request);
     WriteRequest.Routing routing = RequestFields.routing(routing(request));
+    call.setTracksAttempts(tracksAttempts(request));
     data.write(command, routing, answerBy, call, this::responseTo);
   }
 
