@@ -37,6 +37,8 @@ final class GrpcStartup implements Runnable {
   /** Referenced here, because a logger that is garbage-collected loses its level. */
   private @Nullable Logger log;
 
+  private @Nullable Logger taskLog;
+
   void start() {
     thread.start();
   }
@@ -85,6 +87,9 @@ final class GrpcStartup implements Runnable {
   private void disableLog() {
     log = Logger.getLogger("io.grpc");
     log.setLevel(Level.OFF);
+    // No command learns that a task of Netty's has thrown.
+    taskLog = Logger.getLogger(NETTY + "util.concurrent.AbstractEventExecutor");
+    taskLog.setLevel(Level.WARNING);
     InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
   }
 

@@ -2,6 +2,7 @@ package raftkv.server;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -10,6 +11,7 @@ import org.apache.logging.log4j.Level;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.core.Appender;
 import org.apache.logging.log4j.core.ErrorHandler;
+import org.apache.logging.log4j.core.Filter;
 import org.apache.logging.log4j.core.LogEvent;
 import org.apache.logging.log4j.core.LoggerContext;
 import org.apache.logging.log4j.core.config.Configurator;
@@ -17,6 +19,7 @@ import org.apache.logging.log4j.core.config.builder.api.AppenderComponentBuilder
 import org.apache.logging.log4j.core.config.builder.api.ComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.api.ConfigurationBuilder;
 import org.apache.logging.log4j.core.config.builder.api.ConfigurationBuilderFactory;
+import org.apache.logging.log4j.core.config.builder.api.FilterComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.api.LayoutComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.api.RootLoggerComponentBuilder;
 import org.apache.logging.log4j.core.config.builder.impl.BuiltConfiguration;
@@ -38,6 +41,21 @@ final class LogSetup {
   static final int FILES_KEPT = 4;
   private static final int WAITING_LINES = 4_096;
   private static final long FLUSH_MILLIS = 500;
+  private static final int FAULTS_PER_SECOND = 1;
+  private static final int FAULTS_IN_A_BURST = 10;
+  private static final String NETTY = "io.grpc.netty.shaded.io.netty.";
+
+  /**
+   * These catch an exception and only warn of it: one of a task or a listener, of the selector's
+   * loop, of setting up a connection, and of sending a response.
+   */
+  private static final List<String> FAULT_LOGGERS =
+      List.of(
+          NETTY + "util.concurrent",
+          NETTY + "channel.epoll.EpollIoHandler",
+          NETTY + "channel.nio.NioIoHandler",
+          NETTY + "channel.ChannelInitializer",
+          "io.grpc.internal.ServerCallImpl");
 
   private final String level;
   private final LogTarget target;
@@ -100,9 +118,9 @@ final class LogSetup {
       waiting.addComponent(builder.newAppenderRef(RecentLog.NAME));
     }
     builder.add(waiting);
-    builder.add(builder.newLogger("io.grpc", Level.ERROR));
-    RootLoggerComponentBuilder root =
-        builder.newRootLogger(Level.toLevel(level.toUpperCase(Locale.ROOT), Level.INFO));
+    Level chosen = Level.toLevel(level.toUpperCase(Locale.ROOT), Level.INFO);
+    limitLibraries(builder, chosen);
+    RootLoggerComponentBuilder root = builder.newRootLogger(chosen);
     builder.add(root.add(builder.newAppenderRef("waiting")));
     // The builder creates only plugins, so this appender is added to the finished configuration.
     BuiltConfiguration built = builder.build();
@@ -111,6 +129,22 @@ final class LogSetup {
       built.addAppender(recentLog());
     }
     return built;
+  }
+
+  /** Any client can make gRPC and Netty warn, so only their warnings of our own faults pass. */
+  private static void limitLibraries(ConfigurationBuilder<?> builder, Level chosen) {
+    builder.add(builder.newLogger("io.grpc", Level.ERROR));
+    for (String name : FAULT_LOGGERS) {
+      // A fault that repeats in every turn of a loop must not rotate its cause out of the files.
+      FilterComponentBuilder bursts =
+          builder
+              .newFilter("BurstFilter", Filter.Result.NEUTRAL, Filter.Result.DENY)
+              .addAttribute("level", Level.WARN)
+              .addAttribute("rate", FAULTS_PER_SECOND)
+              .addAttribute("maxBurst", FAULTS_IN_A_BURST);
+      Level least = chosen.isMoreSpecificThan(Level.WARN) ? chosen : Level.WARN;
+      builder.add(builder.newLogger(name, least).add(bursts));
+    }
   }
 
   private static RecentLog recentLog() {

@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.grpc.netty.shaded.io.netty.channel.ChannelInitializer;
+import io.grpc.netty.shaded.io.netty.channel.DefaultChannelPipeline;
+import io.grpc.netty.shaded.io.netty.channel.epoll.EpollIoHandler;
+import io.grpc.netty.shaded.io.netty.channel.nio.NioIoHandler;
+import io.grpc.netty.shaded.io.netty.util.concurrent.AbstractEventExecutor;
+import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultPromise;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -80,6 +86,38 @@ class LogSetupTest {
     assertThat(plain).contains("second line", "java.io.IOException: cause");
     assertThat(consoleLines(event, true))
         .isEqualTo(plain.stream().map(line -> priority + line).toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        AbstractEventExecutor.class,
+        DefaultPromise.class,
+        NioIoHandler.class,
+        EpollIoHandler.class,
+        ChannelInitializer.class
+      })
+  void anExceptionThatNettyCatchesIsLoggedButCannotFloodTheLog(Class<?> source) throws IOException {
+    assertThat(linesOfManyWarnings(source, "info")).isBetween(1L, 100L);
+  }
+
+  @Test
+  void warningsThatAClientCanCauseStayHidden() throws IOException {
+    assertThat(linesOfManyWarnings(DefaultChannelPipeline.class, "debug")).isZero();
+  }
+
+  @Test
+  void theLevelErrorHidesNettysWarningsToo() throws IOException {
+    assertThat(linesOfManyWarnings(AbstractEventExecutor.class, "error")).isZero();
+  }
+
+  private long linesOfManyWarnings(Class<?> source, String level) throws IOException {
+    Path file = directory.resolve(LogSetup.FILE);
+    try (LoggerContext context = new LoggerContext("netty")) {
+      context.start(new LogSetup(level, ServerConfig.LogTarget.FILE, false).configuration(file));
+      IntStream.range(0, 1_000).forEach(i -> context.getLogger(source.getName()).warn("thrown"));
+    }
+    return Files.readAllLines(file).size();
   }
 
   private static List<String> consoleLines(LogEvent event, boolean isJournal) {
