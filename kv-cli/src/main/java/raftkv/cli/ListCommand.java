@@ -20,7 +20,7 @@ import raftkv.client.KvEntry;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
 
-/** Prints keys and values, page by page. */
+/** Prints the keys and values of one state, page by page. */
 @Command(
     name = "list",
     description = "List keys and values, sorted by key.",
@@ -81,7 +81,8 @@ final class ListCommand implements Subcommand {
     // A page size given by the user is sent unchanged, so that the user sees a refusal by the
     // server.
     int size = pageSize != 0 ? pageSize : (int) Math.min(limit, Pages.MAX_ENTRIES);
-    Pages pages = new Pages(shared, flags.mode(), first(shared).withSize(size).with(part));
+    Pages pages =
+        Pages.ofOneState(shared, flags.mode(), first(shared).withSize(size).with(part), limit);
     AmbiguousEntries unlisted = new AmbiguousEntries(keysOnly, shared.escapesKeys());
     long left = limit;
     // Stops when the reader has closed the output.

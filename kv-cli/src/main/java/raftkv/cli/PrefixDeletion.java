@@ -12,7 +12,6 @@ import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
-import raftkv.client.ReadMode;
 import raftkv.client.WriteOptions;
 
 /**
@@ -81,7 +80,7 @@ final class PrefixDeletion {
   private @Nullable String endOfStep() {
     PageRequest first =
         PageRequest.of(prefix).with(PageRequest.Part.KEYS).withSize(Pages.MAX_ENTRIES);
-    Pages pages = new Pages(root, ReadMode.LINEARIZABLE, first);
+    Pages pages = Pages.eachCurrent(root, first);
     String lastKey = null;
     for (int i = 0; i < PAGES_A_STEP; i++) {
       ListPage page = pages.next();

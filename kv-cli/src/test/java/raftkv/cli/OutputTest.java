@@ -52,7 +52,8 @@ class OutputTest {
     assertThat(list.err()).isEqualTo(SENTENCE);
     assertThat(fixture.cluster().node(1).received())
         .filteredOn(ListRequest.class::isInstance)
-        .hasSize(1);
+        .isNotEmpty()
+        .allMatch(request -> ((ListRequest) request).getPageToken().isEmpty());
   }
 
   /** Commands such as {@code head -1} close the pipe early. */

@@ -298,14 +298,16 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Reads one page of entries. Each page is read separately; use {@link ReadMode#at} to read all of
-   * them from the same state.
+   * Reads one page of entries. Each page is read separately, so a key that is renamed between two
+   * pages can be missing under both names. Use {@link ReadMode#at} to read all of them from the
+   * same state:
    *
    * <pre>{@code
    * PageRequest request = PageRequest.of("user/");
-   * ListPage page = client.list(request, ReadMode.LINEARIZABLE);
+   * ReadMode sameState = ReadMode.LINEARIZABLE.at(client.get("user/").by().appliedIndex());
+   * ListPage page = client.list(request, sameState);
    * while (!page.nextPageToken().isEmpty()) {
-   *   page = client.list(request.after(page), ReadMode.LINEARIZABLE);
+   *   page = client.list(request.after(page), sameState);
    * }
    * }</pre>
    *

@@ -15,6 +15,9 @@ public final class FailureReporter {
   /** Their errors quote no stored data, and need their whole explanation. */
   private static final Set<String> UNABRIDGED = Set.of(MEMBER_COMMAND, "auth");
 
+  /** The commands that read one state in several requests. */
+  private static final Set<String> PAGED = Set.of("list", "export");
+
   private final RootCommand root;
 
   public FailureReporter(RootCommand root) {
@@ -77,11 +80,20 @@ public final class FailureReporter {
     boolean isWhole = UNABRIDGED.contains(what) || failure.tlsProblem() != null;
     String why = isWhole ? why(failure) : Excerpt.of(why(failure));
     terminal.message("kv-cli: " + Excerpt.of(what) + ": " + verdict(failure) + ": " + why);
-    String now = whatNow(failure, ifUnknown);
+    boolean lostItsState = PAGED.contains(what) && failure.reason().equals(KvException.COMPACTED);
+    String now = lostItsState ? ifStateIsLost(failure) : whatNow(failure, ifUnknown);
     if (!now.isEmpty()) {
       terminal.message("  Hint: " + now);
     }
     return codeOf(failure);
+  }
+
+  private static String ifStateIsLost(KvException failure) {
+    return ("the history starts at index "
+            + failure.oldestIndex()
+            + ", after the state being read;")
+        + " repeat the command without --at. If it fails again, write the output to a file, use a"
+        + " longer prefix, or keep more history with 'kv-cli limits'";
   }
 
   static int codeOf(KvException failure) {

@@ -15,15 +15,33 @@ public final class Pages {
   public static final int MAX_ENTRIES = 1_000;
 
   private final RootCommand root;
-  private final ReadMode mode;
   private final RemainingTime time;
+  private ReadMode mode;
   private @Nullable PageRequest next;
 
-  public Pages(RootCommand root, ReadMode mode, PageRequest first) {
+  /** A first page with fewer entries than this needs more pages of its state. */
+  private final long entriesOfOneState;
+
+  private Pages(RootCommand root, ReadMode mode, PageRequest first, long entriesOfOneState) {
     this.root = root;
     this.mode = mode;
     this.next = first;
+    this.entriesOfOneState = entriesOfOneState;
     this.time = new RemainingTime(root.timeoutOr(RootCommand.DEFAULT_TIMEOUT));
+  }
+
+  /**
+   * Pages that all show one state. They fail with COMPACTED if the history drops it meanwhile.
+   *
+   * @param limit the caller asks for no further page once it has this many entries
+   */
+  public static Pages ofOneState(RootCommand root, ReadMode mode, PageRequest first, long limit) {
+    return new Pages(root, mode, first, limit);
+  }
+
+  /** Pages that each show the current state. They need no history, but can miss a renamed key. */
+  public static Pages eachCurrent(RootCommand root, PageRequest first) {
+    return new Pages(root, ReadMode.LINEARIZABLE, first, 0);
   }
 
   /** Returns the next page, or null after the last one. */
@@ -32,9 +50,20 @@ public final class Pages {
     if (wanted == null) {
       return null;
     }
-    Duration timeout = root.hasTimeout() ? time.rest() : RootCommand.DEFAULT_TIMEOUT;
-    ListPage page = Futures.on(root.client().async().list(wanted, mode, timeout));
+    ListPage page = read(wanted);
+    boolean hasMore = !page.nextPageToken().isEmpty();
+    if (hasMore && mode.atIndex() == 0 && page.entries().size() < entriesOfOneState) {
+      // Only the token of a page that was read at an index keeps that index. Most lists have a
+      // single page, which so costs one request and needs no history.
+      mode = mode.at(page.index());
+      page = read(wanted);
+    }
     next = page.nextPageToken().isEmpty() ? null : wanted.after(page);
     return page;
+  }
+
+  private ListPage read(PageRequest wanted) {
+    Duration timeout = root.hasTimeout() ? time.rest() : RootCommand.DEFAULT_TIMEOUT;
+    return Futures.on(root.client().async().list(wanted, mode, timeout));
   }
 }

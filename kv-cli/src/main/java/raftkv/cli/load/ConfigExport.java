@@ -14,7 +14,6 @@ import raftkv.cli.common.Pages;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.Utf8;
-import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
@@ -71,12 +70,8 @@ final class ConfigExport {
   }
 
   private void read(ReadMode mode) {
-    long index =
-        mode.atIndex() > 0
-            ? mode.atIndex()
-            : root.client().count(KeyRange.prefix(prefix), mode).by().appliedIndex();
-    Pages pages =
-        new Pages(root, mode.at(index), PageRequest.of(prefix).withSize(Pages.MAX_ENTRIES));
+    PageRequest all = PageRequest.of(prefix).withSize(Pages.MAX_ENTRIES);
+    Pages pages = Pages.ofOneState(root, mode, all, Long.MAX_VALUE);
     for (ListPage page = pages.next(); page != null; page = pages.next()) {
       page.entries().forEach(this::add);
     }

@@ -35,9 +35,7 @@ import raftkv.export.ExportFormat;
     },
     footer = {
       "",
-      "Without --format, the export is lossless. Its pages are read separately, so concurrent writes may or may not be included."
-          + " The summary on stderr says whether the export is consistent; --at makes it"
-          + " so.",
+      "Without --format, the export is lossless. It is always of one state.",
       "'load' rejects a truncated export. Default --timeout: 5s per page.",
     })
 public final class ExportCommand implements Subcommand {
@@ -49,14 +47,10 @@ public final class ExportCommand implements Subcommand {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description =
-          "env, json or properties: a configuration file of one state, without the prefix.")
+      description = "env, json or properties: a configuration file, without the prefix.")
   private ConfigExport.@Nullable Syntax format;
 
-  /** The range of the indexes of all pages. If it is a single index, the export is of one state. */
-  private long lowestIndex = Long.MAX_VALUE;
-
-  private long highestIndex;
+  private long index;
   private long entries;
   private long leasedEntries;
   private String firstLeasedKey = "";
@@ -75,7 +69,7 @@ public final class ExportCommand implements Subcommand {
     }
     PrintStream out = shared.terminal().out();
     PageRequest all = new PageRequest(prefix, Pages.MAX_ENTRIES, "", PageRequest.Part.ENTRIES);
-    Pages pages = new Pages(shared, flags.mode(), all);
+    Pages pages = Pages.ofOneState(shared, flags.mode(), all, Long.MAX_VALUE);
     // Written first: load detects an incomplete export even if no page arrives.
     out.println(ExportFormat.BEGIN);
     out.println(ExportFormat.mark(ExportFormat.PREFIX, Keys.toBytes(prefix)));
@@ -93,7 +87,7 @@ public final class ExportCommand implements Subcommand {
     }
     out.println(ExportFormat.END);
     if (!out.checkError()) {
-      new ResultPrinter(shared).note(entries + " entries exported, " + state());
+      new ResultPrinter(shared).note(entries + " entries exported, all as of index " + index);
       warnOfLeases(new ResultPrinter(shared));
     }
     if (entries == 0) {
@@ -114,8 +108,7 @@ public final class ExportCommand implements Subcommand {
   }
 
   private void write(ListPage page, PrintStream out) {
-    lowestIndex = Math.min(lowestIndex, page.index());
-    highestIndex = Math.max(highestIndex, page.index());
+    index = page.index();
     for (KvEntry entry : page.entries()) {
       if (entry.leaseId() != 0) {
         out.println(ExportFormat.mark(ExportFormat.LEASED, Keys.toBytes(entry.key())));
@@ -124,15 +117,5 @@ public final class ExportCommand implements Subcommand {
       out.println(LoadEntry.line(entry));
       entries++;
     }
-  }
-
-  private String state() {
-    return lowestIndex == highestIndex
-        ? "all as of index " + highestIndex
-        : "read from index "
-            + lowestIndex
-            + " to "
-            + highestIndex
-            + ": concurrent writes may or may not be included";
   }
 }

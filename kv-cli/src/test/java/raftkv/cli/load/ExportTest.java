@@ -130,21 +130,6 @@ class ExportTest {
     assertThat(export.out()).isEqualTo("\\{export}\n\\{prefix}a/\na/1\tx y\n\\{end}\n");
   }
 
-  @Test
-  void exportReportsConcurrentWrites() {
-    fixture.stdin(lines(1_001));
-    fixture.call("load", "-");
-    Runnable write = () -> fixture.cluster().store().skipTo(2_000);
-    fixture.cluster().node(1).next(Treatment.answer(), Treatment.then(write, Treatment.answer()));
-
-    Call export = fixture.call("export");
-
-    assertThat(export.code()).isZero();
-    assertThat(export.err())
-        .contains("1001 entries exported, read from index 1001 to 2000")
-        .contains("may or may not be included");
-  }
-
   /** The cases lose the end, all but the first line, and the beginning. */
   @ParameterizedTest
   @CsvSource({"0, 43", "0, 10", "10, 999"})
@@ -168,7 +153,7 @@ class ExportTest {
     fixture.call("load", "-");
     Treatment refusal =
         Treatment.refuse(Refusal.of(Code.INVALID_ARGUMENT, "BAD_PAGE_TOKEN", "NOT_APPLIED"));
-    fixture.cluster().node(1).next(Treatment.answer(), refusal);
+    fixture.cluster().node(1).next(Treatment.answer(), Treatment.answer(), refusal);
 
     Call export = fixture.call("export", "-o", "json");
 
