@@ -79,13 +79,15 @@ public sealed interface DirectoryRecovery {
           logRecovery.reserveBuffer();
           return machine.reader();
         };
-    SnapshotRecovery.Found snapshots =
+    SnapshotRecovery.Found found =
         SnapshotRecovery.recover(
             directory, new FileSnapshotStore.Readers(building, machine::checker), snapshotWarnings);
-    StateImage image = snapshots.image();
+    StateImage image = found.image();
     if (image != null) {
       machine.restore(image);
     }
+    // Only the machine keeps the state, so that it can release it.
+    SnapshotRecovery.Found snapshots = new SnapshotRecovery.Found(found.stored(), null);
     SnapshotMeta snapshot = metaOf(snapshots);
     try {
       RecoveredLog log = logRecovery.recover();

@@ -295,6 +295,8 @@ public final class Node {
       LogFragments whole = result.log();
       if (whole == null) {
         host.close();
+        // The heap may not hold both this state and that of the snapshot that has arrived.
+        machine.release();
         open(platform, settings);
         return;
       }

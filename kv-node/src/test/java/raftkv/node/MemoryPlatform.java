@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -75,6 +76,8 @@ public abstract class MemoryPlatform implements Platform {
   /** False if the test raises the level itself. */
   boolean raisesLevel = true;
 
+  Consumer<KvStateMachine> onNewMachine = created -> {};
+
   final KvCluster cluster;
 
   /** The tasks that wait for each worker that hangs. */
@@ -117,7 +120,10 @@ public abstract class MemoryPlatform implements Platform {
 
   @Override
   public KvStateMachine newMachine() {
-    return new KvStateMachine(raisesLevel ? newestLevel : 1, historyBytes, historyFloorBytes);
+    KvStateMachine created =
+        new KvStateMachine(raisesLevel ? newestLevel : 1, historyBytes, historyFloorBytes);
+    onNewMachine.accept(created);
+    return created;
   }
 
   @Override

@@ -3,6 +3,7 @@ package raftkv.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -13,6 +14,7 @@ import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
+import raftkv.state.KvStateMachine;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
@@ -322,6 +324,28 @@ final class SmallDiskCatchUpTest extends ValueCluster {
 
     assertThat(network.snapshotBytes).isLessThan(DISK_BYTES);
     assertRecovers();
+  }
+
+  @Test
+  void aLogRepairReleasesTheOldStateBeforeItLoadsTheSnapshotThatItGot() {
+    retainedLogBytes = 0;
+    start("hot");
+    third.checkpoint();
+    write(put("lost"));
+    long lost = leader.machine.appliedIndex();
+    write(put("cold"));
+    pass(200);
+    third.kill();
+    third.corruptEntry(lost);
+    dropLogs();
+    List<KvStateMachine> machines = new ArrayList<>();
+    third.onNewMachine = machines::add;
+
+    third.start();
+    assertThat(machines.get(0).keyCount()).isOne();
+    awaitAgreement();
+
+    assertThat(machines).filteredOn(machine -> machine.keyCount() > 0).containsOnly(third.machine);
   }
 
   @Test

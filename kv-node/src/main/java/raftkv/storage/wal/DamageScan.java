@@ -52,6 +52,8 @@ final class DamageScan {
   LogFragments scan(List<Long> numbers) {
     long first = numbers.isEmpty() ? 1 : numbers.get(0);
     long last = numbers.isEmpty() ? 1 : numbers.get(numbers.size() - 1);
+    // Found first, because a full heap has no room for two segments.
+    long lastEntered = lastEntered(numbers);
     for (long number = first; number <= last; number++) {
       SegmentImage segment =
           numbers.contains(number) ? SegmentImage.readLeniently(disk, number) : null;
@@ -60,7 +62,7 @@ final class DamageScan {
         endIsLost = true;
         closed = false;
       } else {
-        read(segment, number == first, behind(numbers, number));
+        read(segment, number == first, number < lastEntered);
       }
     }
     if (closed) {
@@ -75,14 +77,15 @@ final class DamageScan {
     return damages;
   }
 
-  private boolean behind(List<Long> numbers, long number) {
-    for (long later : numbers) {
-      SegmentImage segment = later > number ? SegmentImage.readLeniently(disk, later) : null;
+  /** The last segment that the log has entered, or 0. */
+  private long lastEntered(List<Long> numbers) {
+    for (int i = numbers.size() - 1; i >= 0; i--) {
+      SegmentImage segment = SegmentImage.readLeniently(disk, numbers.get(i));
       if (segment != null && segment.wasEntered()) {
-        return true;
+        return numbers.get(i);
       }
     }
-    return false;
+    return 0;
   }
 
   private void read(SegmentImage segment, boolean first, boolean entersLater) {
