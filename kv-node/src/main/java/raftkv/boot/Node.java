@@ -107,6 +107,7 @@ public final class Node {
             from.snapshots(host, machine),
             values,
             from.settings.valueCacheBytes(),
+            host::connectionHeapBytes,
             tokenKeys,
             tokenExpiries,
             tokenFile::write,

@@ -46,6 +46,11 @@ public interface Platform {
     /** The same worker each time. */
     Worker worker(Job job);
 
+    /** The heap that the clients' connections take at present. Called on the loop, and often. */
+    default long connectionHeapBytes() {
+      return 0;
+    }
+
     /** The log is being repaired. Clients are to get the responses of this layer meanwhile. */
     void repairs(DamagedLog log, RequestLayer layer);
 

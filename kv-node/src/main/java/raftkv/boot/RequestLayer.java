@@ -23,42 +23,45 @@ public final class RequestLayer {
    *
    * @param outbound the memory for responses and watch events
    * @param readWorkPerTurn larger reads go to the read worker
+   * @param queuedLoads the number of reads that may wait for values from the disk
    * @param lockKeys the number of keys that all lines of locks and elections may have
    */
   public record Limits(
       OutboundBudget.Limits outbound,
       KvService.Writes writes,
       long readWorkPerTurn,
+      int queuedLoads,
       WatchLimits watches,
       int lockKeys) {
     /** The production limits for a heap, and an outbound budget, of these sizes. */
     public static Limits of(long heapBytes, long outboundBytes) {
       return new Limits(
-          OutboundBudget.Limits.of(outboundBytes),
-          new KvService.Writes(KvService.WRITE_WINDOW_COST, MemoryPlan.queuedWrites(heapBytes)),
+          OutboundBudget.Limits.of(outboundBytes, MemoryPlan.requestQueue(heapBytes)),
+          KvService.Writes.forHeap(heapBytes),
           KvService.READ_WORK_PER_TURN,
+          MemoryPlan.waitingRequests(heapBytes),
           WatchLimits.forHeap(heapBytes),
-          LockService.MAX_KEYS);
+          LockService.maxKeys(heapBytes));
     }
 
     public Limits withOutbound(OutboundBudget.Limits other) {
-      return new Limits(other, writes, readWorkPerTurn, watches, lockKeys);
+      return new Limits(other, writes, readWorkPerTurn, queuedLoads, watches, lockKeys);
     }
 
     public Limits withWrites(KvService.Writes other) {
-      return new Limits(outbound, other, readWorkPerTurn, watches, lockKeys);
+      return new Limits(outbound, other, readWorkPerTurn, queuedLoads, watches, lockKeys);
     }
 
     public Limits withReadWorkPerTurn(long other) {
-      return new Limits(outbound, writes, other, watches, lockKeys);
+      return new Limits(outbound, writes, other, queuedLoads, watches, lockKeys);
     }
 
     public Limits withWatches(WatchLimits other) {
-      return new Limits(outbound, writes, readWorkPerTurn, other, lockKeys);
+      return new Limits(outbound, writes, readWorkPerTurn, queuedLoads, other, lockKeys);
     }
 
     public Limits withLockKeys(int other) {
-      return new Limits(outbound, writes, readWorkPerTurn, watches, other);
+      return new Limits(outbound, writes, readWorkPerTurn, queuedLoads, watches, other);
     }
   }
 
@@ -82,7 +85,7 @@ public final class RequestLayer {
             machine,
             loop,
             new OutboundBudget(loop, limits.outbound()),
-            new KvService.Reads(values, readWorker, limits.readWorkPerTurn()),
+            new KvService.Reads(values, readWorker, limits.readWorkPerTurn(), limits.queuedLoads()),
             limits.writes());
     this.watches = new WatchRegistry(service, requests, machine, loop, limits.watches());
     this.locks = new LockService(service, machine, watches, loop, limits.lockKeys());

@@ -173,6 +173,15 @@ public record Refusal(
         .with("waits_for", condition);
   }
 
+  /** A write would load more stored values at once than the members' heaps have room for. */
+  public static Refusal tooManyValues(long maxBytes) {
+    return notApplied(
+            Reason.TOO_MANY_KEYS,
+            "the transaction would load more stored values than the heap has room for: split it up;"
+                + (" the limit in bytes is " + maxBytes))
+        .with("number", maxBytes);
+  }
+
   /** A queue or budget is full. */
   public static Refusal overloaded(String limit) {
     return notApplied(Reason.OVERLOADED, "capacity limit reached: " + limit).with("limit", limit);

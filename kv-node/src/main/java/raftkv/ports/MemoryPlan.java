@@ -112,6 +112,23 @@ public final class MemoryPlan {
     return heapBytes / 64;
   }
 
+  /**
+   * The end of the log that is not both committed and durable, and so cannot leave the cache. It
+   * follows the smallest heap, because followers hold the leader's uncommitted entries too.
+   */
+  public static long unsettledLog(long heapBytes) {
+    return Math.min(64L << 20, heapBytes / 32);
+  }
+
+  /**
+   * What one transaction may take while it is handled: its operations as objects, and again the
+   * stored values that it compares, sorts or keeps. Every replica needs that at once, perhaps
+   * during a checkpoint.
+   */
+  public static long transaction(long heapBytes, long stateBytes) {
+    return Math.max(heapBytes / 16, checkpointBacklog(heapBytes, stateBytes) / 2);
+  }
+
   /** A larger cache of values would cost more in garbage collection than it saves in reads. */
   public static long valueCache(long heapBytes) {
     return Math.min(8L << 20, heapBytes / 32 - stateHashes(heapBytes));
@@ -130,6 +147,42 @@ public final class MemoryPlan {
   /** The number of long-lived calls. */
   public static int streams(long heapBytes) {
     return (int) (heapBytes / HEAP_BYTES_PER_STREAM);
+  }
+
+  /**
+   * The clients' connections: what the state leaves, except for the JVM, the caches, the requests
+   * and the smallest backlog of a checkpoint. They count as state for that backlog.
+   */
+  public static long connections(long heapBytes, long stateBytes) {
+    return Math.max(heapBytes / 16, heapBytes / 16 * 13 - 2 * RUNTIME_BYTES - stateBytes);
+  }
+
+  /** The number of requests that wait for the leader or the log, and of reads for the disk. */
+  public static int waitingRequests(long heapBytes) {
+    return (int) Math.min(Integer.MAX_VALUE, heapBytes / 16 / WAITING_REQUEST_BYTES);
+  }
+
+  /**
+   * A queue of requests in any one place: for the loop, for a leader, for memory for the response,
+   * or for the rest of an HTTP body. It holds at least two of the largest.
+   */
+  public static int requestQueue(long heapBytes) {
+    return (int) Math.max(8 << 20, Math.min(32 << 20, heapBytes / 16));
+  }
+
+  /** The results of the writes that a leader has in flight. */
+  public static long writeResults(long heapBytes) {
+    return heapBytes / 32;
+  }
+
+  /** The queues of locks and elections, and again the long names of their waiters. */
+  public static long locks(long heapBytes) {
+    return heapBytes / 32;
+  }
+
+  /** Requests of streams that the client port has read before their handlers ask for them. */
+  public static long streamRequests(long heapBytes) {
+    return heapBytes / 16;
   }
 
   /** Writes that wait while the leader is behind. */

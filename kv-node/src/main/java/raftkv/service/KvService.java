@@ -39,8 +39,11 @@ public final class KvService {
   /** The units of {@link ReadView} work per turn in production: a millisecond or two. */
   public static final long READ_WORK_PER_TURN = 4_096;
 
-  /** The write window in production: about 3,000 small puts, 8 MiB, or 16,000 keys. */
+  /** The widest write window: about 3,000 small puts, 8 MiB, or 16,000 keys. */
   public static final long WRITE_WINDOW_COST = 1 << 17;
+
+  /** The size of commands that one unit of cost admits. */
+  private static final int BYTES_PER_COST = 64;
 
   /** The heap of the largest read that waits for the node without being charged. */
   private static final long MAX_UNPARKED_BYTES = MemoryPlan.WAITING_REQUEST_BYTES + 512;
@@ -81,8 +84,9 @@ public final class KvService {
    * What reads run on.
    *
    * @param worker runs the reads that exceed {@code workPerTurn}
+   * @param queuedLoads the number of reads that may wait for values from the disk
    */
-  public record Reads(ValueStore values, Worker worker, long workPerTurn) {}
+  public record Reads(ValueStore values, Worker worker, long workPerTurn, int queuedLoads) {}
 
   /**
    * The limits of the {@link WriteWindow}.
@@ -90,7 +94,13 @@ public final class KvService {
    * @param maxCost the cost of the writes in flight. The last write may exceed it
    * @param maxWaitingBytes the heap of waiting writes. A client's first one may use an eighth more
    */
-  public record Writes(long maxCost, long maxWaitingBytes) {}
+  public record Writes(long maxCost, long maxWaitingBytes) {
+    /** The production limits. The writes in flight take at most 1/64 of the heap. */
+    public static Writes forHeap(long heapBytes) {
+      long cost = Math.min(WRITE_WINDOW_COST, heapBytes / 64 / BYTES_PER_COST);
+      return new Writes(cost, MemoryPlan.queuedWrites(heapBytes));
+    }
+  }
 
   private final Requests requests;
   private final KvStateMachine machine;
@@ -116,7 +126,8 @@ public final class KvService {
     this.watchStarts = new WatchStarts(machine);
     this.window = new WriteWindow(requests, loop, watchStarts, writes);
     Worker worker = reads.values.reading(reads.worker);
-    ValueLoader loader = new ValueLoader(loop, reads.values, worker, machine.valueCache());
+    ValueLoader loader =
+        new ValueLoader(loop, reads.values, worker, machine.valueCache(), reads.queuedLoads);
     this.scheduler = new ReadScheduler(requests, loop, worker, loader, reads.workPerTurn);
   }
 

@@ -42,9 +42,9 @@ public final class OutboundBudget {
       long windowBytes,
       long parkedBytes,
       long stallNanos) {
-    /** The production limits for a budget of this size. */
-    public static Limits of(long capacityBytes) {
-      return new Limits(capacityBytes, 1 << 10, 64 << 10, 256 << 10, 32 << 20, 30_000_000_000L);
+    /** The production limits for a budget of these sizes. */
+    public static Limits of(long capacityBytes, long parkedBytes) {
+      return new Limits(capacityBytes, 1 << 10, 64 << 10, 256 << 10, parkedBytes, 30_000_000_000L);
     }
 
     /** The largest response. It leaves part of the general pool to other clients. */

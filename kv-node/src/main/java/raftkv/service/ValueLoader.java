@@ -33,7 +33,7 @@ public final class ValueLoader {
   /** No trip starts while this many are in flight, or {@link #MAX_BYTES_ON_LOOP} in all. */
   private static final int MAX_TRIPS = 8;
 
-  /** Open calls are limited, but if the disk hangs, the loads of cancelled ones pile up. */
+  /** If the disk hangs, the loads of pipelines and of cancelled calls pile up. */
   private static final int MAX_QUEUED_ENTRIES = 1 << 18;
 
   private record Load(
@@ -65,12 +65,16 @@ public final class ValueLoader {
   /** The loads that a trip has brought back unread. They have had their turn, and go first. */
   private final Queue<Load> returned = new ArrayDeque<>();
 
+  private final int maxQueuedLoads;
+  private int queuedLoads;
   private long queuedEntries;
   private int trips;
   private long bytesInFlight;
   private boolean startIsDue;
 
-  ValueLoader(EventLoop loop, ValueStore store, Worker readWorker, ValueCache cache) {
+  ValueLoader(
+      EventLoop loop, ValueStore store, Worker readWorker, ValueCache cache, int maxQueuedLoads) {
+    this.maxQueuedLoads = maxQueuedLoads;
     this.loop = loop;
     this.store = store;
     this.readWorker = readWorker;
@@ -135,7 +139,7 @@ public final class ValueLoader {
 
   /** Whether new reads should be refused. */
   public boolean isOverloaded() {
-    return queuedEntries >= MAX_QUEUED_ENTRIES;
+    return queuedLoads >= maxQueuedLoads || queuedEntries >= MAX_QUEUED_ENTRIES;
   }
 
   /** Schedules the next attempt after a failed one, counted from 0, unless that was the last. */
@@ -148,7 +152,7 @@ public final class ValueLoader {
 
   private void enqueue(Load load) {
     queue.add(load.client, load);
-    queuedEntries += load.entries.size();
+    count(load, 1);
     if (!startIsDue) {
       startIsDue = true;
       loop.execute(
@@ -159,13 +163,18 @@ public final class ValueLoader {
     }
   }
 
+  private void count(Load load, int sign) {
+    queuedLoads += sign;
+    queuedEntries += (long) sign * load.entries.size();
+  }
+
   private void startTrips() {
     while (trips < MAX_TRIPS && hasNext()) {
       int size = returned.isEmpty() ? LOADS_PER_TRIP : 1 + returned.size() / MAX_TRIPS;
       List<Load> trip = new ArrayList<>();
       while (trip.size() < size && hasNext()) {
         Load next = returned.isEmpty() ? queue.remove() : returned.remove();
-        queuedEntries -= next.entries.size();
+        count(next, -1);
         bytesInFlight += next.bytes();
         trip.add(next);
       }
@@ -194,7 +203,7 @@ public final class ValueLoader {
     trip.forEach(load -> bytesInFlight -= load.bytes());
     for (Load unread : trip.subList(count, trip.size())) {
       returned.add(unread);
-      queuedEntries += unread.entries.size();
+      count(unread, 1);
     }
     values.addTo(cache);
     for (Load load : trip.subList(0, count)) {

@@ -44,6 +44,7 @@ class BackpressureTest {
 
   @Test
   void writesWaitAndAreAppliedInArrivalOrder() {
+    fallBehind(2 * HEAP_BYTES); // so that their sessions do not fill the store
     List<String> commands = IntStream.range(0, 1_500).mapToObj(i -> "k=" + i).toList();
     List<Answer<Outcome<Written>>> answers = commands.stream().map(leader::write).toList();
     Answer<Outcome<Written>> forwarded = cluster.otherThan(leader).write("k=last");

@@ -134,7 +134,7 @@ final class LongLogTest {
     for (int i = 0; i < 23; i++) {
       cluster.await(leader.submit(emptyValuesUnder(i + "/")));
     }
-    leader.snapshotNanos = 1_000 * MILLI;
+    leader.snapshotNanos = 200 * MILLI;
     leader.snapshot(5_000);
     cluster.pass(100);
     for (int i = 0; i < 2; i++) {

@@ -273,6 +273,7 @@ class SnapshotTest {
     FixedCluster cluster = SnapshotFixture.halfFull(216, 1_600_000);
     KvNode leader = cluster.leaderNow();
     KvNode slow = cluster.otherThan(leader);
+    cluster.pass(2_000); // The history is trimmed, so that both nodes capture the same state.
     SnapshotFixture.hangInCheckpoint(cluster, slow);
     SnapshotFixture.hangInCheckpoint(cluster, leader);
     SnapshotFixture.fill(cluster, 100);

@@ -184,7 +184,6 @@ class StatusTest {
         maxOpenRequests,
         1_024,
         1 << 20,
-        64L << 20,
         maxAnswerBytes,
         of.rerouteNanos(),
         of.diskHangNanos(),

@@ -20,7 +20,7 @@ class OutboundBudgetTest {
 
   /** A general pool of 56 MiB, 14 per connection, and a reserve of 8. */
   private final OutboundBudget budget =
-      new OutboundBudget(time.new Loop(), OutboundBudget.Limits.of(64 * MIB));
+      new OutboundBudget(time.new Loop(), OutboundBudget.Limits.of(64 * MIB, 32 * MIB));
 
   /** A call that sends one message as soon as it may. */
   private final class Sender {
@@ -97,7 +97,7 @@ class OutboundBudgetTest {
   @ValueSource(longs = {2_000, 64 << 10, 100_000, 1 << 20, 7 << 20, 14 << 20, 48 << 20})
   void fourConnectionsThatReadNothingLeaveRoomForAnyValue(long unreadBytes) {
     OutboundBudget smallest =
-        new OutboundBudget(time.new Loop(), OutboundBudget.Limits.of(128 * MIB));
+        new OutboundBudget(time.new Loop(), OutboundBudget.Limits.of(128 * MIB, 32 * MIB));
     for (int i = 0; i < 8; i++) {
       takeAll(smallest.connect(), unreadBytes, 64 << 10, 2_000);
     }

@@ -16,7 +16,7 @@ import raftkv.values.ValueCache;
 class ValueLoaderTest {
   private final VirtualTime time = new VirtualTime();
   private final ValueLoader loader =
-      new ValueLoader(time.new Loop(), new NoValues(), Runnable::run, new ValueCache());
+      new ValueLoader(time.new Loop(), new NoValues(), Runnable::run, new ValueCache(), 2_000);
   private final List<String> loaded = new ArrayList<>();
 
   private void load(String client, int count) {
@@ -26,6 +26,18 @@ class ValueLoaderTest {
     for (int i = 0; i < count; i++) {
       loader.load(new Client(client, 1), List.of(entry), values -> loaded.add(client));
     }
+  }
+
+  @Test
+  void isOverloadedWhileTooManySmallLoadsAreQueued() {
+    load("pipeline", 1_999);
+    assertThat(loader.isOverloaded()).isFalse();
+
+    load("pipeline", 1);
+    assertThat(loader.isOverloaded()).isTrue();
+
+    time.pass(0);
+    assertThat(loader.isOverloaded()).isFalse();
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
 import java.net.SocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -67,10 +68,13 @@ final class Connections extends ChannelInboundHandlerAdapter
   private final @Nullable NodeTls tls;
   private final InboundControl inbound;
   private int clients;
+  private long accepts;
   private @Nullable Runnable whenClientsLeft;
 
   /** Written on any thread. */
   private volatile int maxClients = Integer.MAX_VALUE;
+
+  private volatile String advice = "";
 
   /**
    * Creates the object, without any connection.
@@ -95,13 +99,15 @@ final class Connections extends ChannelInboundHandlerAdapter
   private static final class Connection {
     final Channel channel;
     final boolean isOnClientPort;
+    final long number;
     volatile Role role = Role.CLIENT;
 
     // Set by the connection's thread.
     private volatile @Nullable CallerIdentity caller;
     private volatile @Nullable X509Certificate certificate;
 
-    Connection(Channel channel, boolean isOnClientPort) {
+    Connection(Channel channel, boolean isOnClientPort, long number) {
+      this.number = number;
       this.channel = channel;
       this.isOnClientPort = isOnClientPort;
     }
@@ -155,14 +161,29 @@ final class Connections extends ChannelInboundHandlerAdapter
     }
   }
 
-  void limitClients(int max) {
+  /** Sets the limit, and the advice that the log gives when it is reached. */
+  void limitClients(int max, String howToRaise) {
     maxClients = max;
+    advice = howToRaise;
+  }
+
+  /** Sends the newest clients away, so that this number remain. */
+  void dismissBeyond(int kept) {
+    if (clients > kept) {
+      warnings.warn("closed the newest connections", limitReached());
+      open.values().stream()
+          .filter(each -> each.role == Role.CLIENT)
+          .sorted(Comparator.comparingLong(each -> each.number))
+          .skip(kept)
+          .forEach(each -> Dismissal.begin(each.channel));
+    }
   }
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel channel = (Channel) accepted;
-    Connection connection = new Connection(channel, context.channel().hasAttr(CLIENT_PORT));
+    Connection connection =
+        new Connection(channel, context.channel().hasAttr(CLIENT_PORT), ++accepts);
     if (tls != null) {
       tls.secure(channel, connection.isOnClientPort);
     }
@@ -197,11 +218,11 @@ final class Connections extends ChannelInboundHandlerAdapter
   }
 
   private void warn() {
-    warnings.warn(
-        "refused a connection",
-        clients
-            + " clients are connected, the most that the open file limit allows: raise it (ulimit"
-            + " -n)");
+    warnings.warn("refused a connection", limitReached());
+  }
+
+  private String limitReached() {
+    return clients + " clients are connected, and the limit is " + maxClients + ": " + advice;
   }
 
   private boolean becomesClient(Connection connection) {

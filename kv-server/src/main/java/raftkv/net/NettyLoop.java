@@ -125,6 +125,7 @@ public final class NettyLoop implements AutoCloseable {
   private volatile @Nullable MultiThreadIoEventLoopGroup ioGroup;
   private final @Nullable NodeTls tls;
   private final InboundLimits inboundLimits;
+  private final HttpLimits httpLimits;
 
   /**
    * What connections are secured with.
@@ -157,6 +158,7 @@ public final class NettyLoop implements AutoCloseable {
     this.inboundLimits =
         InboundLimits.of(
             memory.heapBytes(), memory.directBytes(), ChannelLimits.DEFAULT.messageBytes());
+    this.httpLimits = HttpLimits.CLIENTS.withinHeap(memory.heapBytes());
     this.group =
         new FairEventLoopGroup(1, new DefaultThreadFactory(threadName, false), sockets.handler());
     this.thread = group.next();
@@ -274,7 +276,7 @@ public final class NettyLoop implements AutoCloseable {
 
   /** Serves HTTP/1.1 on the server's port too. Call it before the server starts. */
   public void serveHttp(LongSupplier wallMillis, HttpHandler handler) {
-    http = new HttpServer(HttpLimits.CLIENTS, handler, thread, wallMillis, inbound);
+    http = new HttpServer(httpLimits, handler, thread, wallMillis, inbound);
   }
 
   /** Passes the calls of all channels that are created from now on through an interceptor. */
@@ -370,8 +372,13 @@ public final class NettyLoop implements AutoCloseable {
   }
 
   /** Sets the highest number of connected clients. Those that are connected stay. */
-  public void limitClients(int max) {
-    connections.limitClients(max);
+  public void limitClients(int max, String howToRaise) {
+    connections.limitClients(max, howToRaise);
+  }
+
+  /** Sends the newest clients away, so that this number remain. Called on the loop. */
+  public void dismissClientsBeyond(int kept) {
+    connections.dismissBeyond(kept);
   }
 
   /** Keeps a connection on which a member has identified itself. */

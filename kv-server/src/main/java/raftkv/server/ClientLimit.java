@@ -6,13 +6,15 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import raftkv.net.NettyLoop;
 import raftkv.ports.EventLoop;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.values.ValueFiles;
 
 /**
- * Limits the number of client connections to the file descriptors that the node does not need
- * itself. The limit follows the number of members.
+ * Limits the number of client connections to the file descriptors and the heap that the node does
+ * not need itself. The limit follows the number of members and the size of the state. If the state
+ * grows into the heap that connections hold, the newest ones are sent away.
  */
 final class ClientLimit {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
@@ -33,49 +35,88 @@ final class ClientLimit {
   private static final int MIN_MONITORS = 8;
 
   private static final int FEW = 50;
+  private static final String MORE_DESCRIPTORS = "raise the open file limit (ulimit -n)";
+
+  /** The heap of a connection that has made no call, and what TLS adds. Both are measured. */
+  private static final int CONNECTION_BYTES = 9 << 10;
+
+  private static final int TLS_BYTES = 10 << 10;
 
   private final NettyLoop netty;
+  private final KvStateMachine machine;
+  private final long heapBytes;
+  private final int bytesPerClient;
 
   /** The descriptors that clients and peers share. */
   private final int shared;
 
-  private ClientLimit(NettyLoop netty, int shared) {
-    this.netty = netty;
+  private int peers;
+  private long stateBytes;
+  private long usedBytes;
+
+  private ClientLimit(NodeHost host, long heapBytes, int shared) {
+    this.netty = host.netty;
+    this.machine = host.machine;
+    this.heapBytes = heapBytes;
+    this.bytesPerClient = CONNECTION_BYTES + (netty.certificate() == null ? 0 : TLS_BYTES);
     this.shared = shared;
   }
 
   /** Sets the limit. Called just before the server listens, when the node's own files are open. */
-  static void start(NodeHost host, int startupPeers, ValueFiles values, Monitoring monitoring) {
+  static ClientLimit start(NodeHost host, Startup startup) {
     int left = freeDescriptors();
     int valueFiles = Math.min(MAX_VALUE_FILES, left / 8);
     // Each read in flight has a descriptor of its own.
     int idle = Math.max(valueFiles / 2, valueFiles - NodeHost.FETCH_THREADS);
+    ValueFiles values = startup.directory().values();
     values.configure(values.fileBytes(), idle);
-    if (left != Integer.MAX_VALUE) {
-      int monitors = monitoring.limitConnections(Math.max(MIN_MONITORS, left / 32));
-      ClientLimit limit = new ClientLimit(host.netty, left - valueFiles - monitors - RESERVED);
-      limit.reserveFor(startupPeers);
-      host.loop.execute(() -> limit.follow(host.loop, host.machine));
-    }
+    int monitors = startup.monitoring().limitConnections(Math.max(MIN_MONITORS, left / 32));
+    ClientLimit limit =
+        new ClientLimit(
+            host, startup.dependencies().heapBytes(), left - valueFiles - monitors - RESERVED);
+    limit.peers = startup.config().peers().size();
+    limit.update();
+    host.loop.execute(() -> limit.follow(host.loop));
+    return limit;
   }
 
-  private void follow(EventLoop loop, KvStateMachine machine) {
+  /** The heap that the connections took at the last check. Called on the loop. */
+  long usedBytes() {
+    return usedBytes;
+  }
+
+  private void follow(EventLoop loop) {
+    // At index 0, the state may be about to be replaced by a snapshot of the old one's size.
     Membership applied = machine.membership();
-    if (applied != null) {
-      reserveFor(applied.allMembers().size() - 1);
+    if (applied != null && machine.appliedIndex() > 0) {
+      peers = applied.allMembers().size() - 1;
+      stateBytes = machine.heapBytes();
     }
-    loop.schedule(() -> follow(loop, machine), INTERVAL_NANOS);
+    update();
+    // The margin keeps a state that changes a little from closing connections again and again.
+    netty.dismissClientsBeyond((int) Math.min(Integer.MAX_VALUE, byHeap() / 8L * 9 + 8));
+    usedBytes =
+        (long) bytesPerClient * netty.connections().clients() + netty.inbound().headerTableBytes();
+    loop.schedule(() -> follow(loop), INTERVAL_NANOS);
   }
 
-  private void reserveFor(int peers) {
-    int clients = Math.max(1, shared - OF_A_PEER * peers);
-    if (clients == netty.connections().maxClients()) {
+  private void update() {
+    int byDescriptors = Math.max(1, shared - OF_A_PEER * peers);
+    if (byDescriptors > byHeap()) {
+      netty.limitClients(byHeap(), "raise KV_HEAP");
       return;
     }
-    netty.limitClients(clients);
-    if (clients < FEW) {
-      LOG.warn("at most {} clients can connect: raise the open file limit (ulimit -n)", clients);
+    if (byDescriptors < FEW && byDescriptors != netty.connections().maxClients()) {
+      LOG.warn("at most {} clients can connect: {}", byDescriptors, MORE_DESCRIPTORS);
     }
+    netty.limitClients(byDescriptors, MORE_DESCRIPTORS);
+  }
+
+  private int byHeap() {
+    // Clients that come are assumed to be like those that are there.
+    long tables = netty.inbound().headerTableBytes() / Math.max(FEW, netty.connections().clients());
+    long clients = MemoryPlan.connections(heapBytes, stateBytes) / (bytesPerClient + tables);
+    return (int) Math.max(1, Math.min(Integer.MAX_VALUE, clients));
   }
 
   /** How many more files and connections this process may open, {@code MAX_VALUE} if unknown. */

@@ -79,6 +79,7 @@ final class NodeHost implements Platform.Host {
   private @Nullable ApiServer api;
   private @Nullable ClientPort clientPort;
   private @Nullable ThreadWorker portWorker;
+  private volatile @Nullable ClientLimit clientLimit;
   private boolean listens;
   private boolean isClosed;
 
@@ -157,6 +158,12 @@ final class NodeHost implements Platform.Host {
   @Override
   public Worker worker(Job job) {
     return job == Job.FETCH ? fetchers : thread(job);
+  }
+
+  @Override
+  public long connectionHeapBytes() {
+    ClientLimit limit = clientLimit;
+    return limit == null ? 0 : limit.usedBytes();
   }
 
   private ThreadWorker thread(Job job) {
@@ -331,8 +338,7 @@ final class NodeHost implements Platform.Host {
    * @throws StartFailure if it cannot be used
    */
   void listen() {
-    ClientLimit.start(
-        this, config.peers().size(), startup.directory().values(), startup.monitoring());
+    clientLimit = ClientLimit.start(this, startup);
     CallMetrics calls = startup.monitoring().calls;
     calls.register(api());
     calls.setWarmingUp(true);

@@ -74,14 +74,15 @@ final class NodeSettings {
   }
 
   static NodeConfig nodeConfig(ServerConfig config, long heapBytes) {
-    SnapshotPolicy fitting = SnapshotPolicy.DEFAULT.withinHeap(heapBytes);
+    NodeConfig fitting = NodeConfig.of(raftConfig(config, heapBytes)).withinHeap(heapBytes);
+    SnapshotPolicy snapshots = fitting.snapshots();
     Long logBytes = config.snapshots().logBytes();
-    return NodeConfig.of(raftConfig(config, heapBytes))
+    return fitting
         .withLog(LogPolicy.DEFAULT.withRetainedBytes(config.snapshots().retainedLogBytes()))
         .withColdStart(true)
         .withJoin(joinSettings(config.joining()))
         .withUpgradeDelay(config.upgradeDelaySeconds() * 1_000L * MILLISECOND)
-        .withSnapshots(logBytes == null ? fitting : fitting.withLogBytes(logBytes));
+        .withSnapshots(logBytes == null ? snapshots : snapshots.withLogBytes(logBytes));
   }
 
   private static JoinSettings joinSettings(ServerConfig.Joining joining) {

@@ -258,6 +258,31 @@ class LockServiceTest {
     return LongStream.rangeClosed(1, count).mapToObj(this::join).toList();
   }
 
+  @Test
+  void waitersWithLongNamesAreBoundedUntilOneLeaves() {
+    Bytes name = Bytes.wrap(new byte[1_000]);
+    List<Client> clients = new ArrayList<>();
+    for (long lease = 1; lease <= 47; lease++) {
+      clients.add(joinNamed(name, lease));
+    }
+    assertThat(clients.subList(1, 46)).allMatch(client -> client.outcomes.isEmpty());
+    assertThat(clients.get(46).outcomes).singleElement().asString().contains("OVERLOADED");
+    assertThat(join(48).outcomes).as("a short name").containsExactly("granted");
+
+    clients.get(3).waiting.abandon();
+    settle();
+
+    assertThat(joinNamed(name, 49).outcomes).isEmpty();
+  }
+
+  private Client joinNamed(Bytes name, long lease) {
+    log.apply(new GrantLease(null, lease, 60_000));
+    Client client = new Client();
+    client.waiting = locks.acquire(name, lease, null, Long.MAX_VALUE, client);
+    settle();
+    return client;
+  }
+
   private Client join(long lease) {
     return campaign(lease, "");
   }

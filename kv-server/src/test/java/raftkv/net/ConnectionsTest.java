@@ -30,7 +30,7 @@ class ConnectionsTest {
   ConnectionsTest() {
     listener.freezeTime();
     listener.pipeline().addLast(connections);
-    connections.limitClients(2);
+    connections.limitClients(2, "raise it");
   }
 
   @Test
@@ -48,6 +48,26 @@ class ConnectionsTest {
     pass(1);
     assertThat(third.isOpen()).isFalse();
     assertThat(first.isOpen() && second.isOpen()).isTrue();
+  }
+
+  @Test
+  void theNewestClientsAreDismissedButNoMember() {
+    connections.limitClients(3, "raise it");
+    Caller oldest = accept();
+    Caller newer = accept();
+    Caller member = accept();
+    connections.markAsMember(transportOf(member));
+
+    connections.dismissBeyond(1);
+    for (Caller each : List.of(oldest, newer, member)) {
+      each.runPendingTasks();
+      each.advanceTimeBy(1, TimeUnit.SECONDS);
+      each.runScheduledPendingTasks();
+      each.runPendingTasks();
+    }
+
+    assertThat(newer.isOpen()).isFalse();
+    assertThat(oldest.isOpen() && member.isOpen()).isTrue();
   }
 
   @Test

@@ -44,7 +44,7 @@ class ProtocolDetectorTest {
   private final EventLoopGroup thread =
       new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
   private final InboundControl inbound =
-      new InboundControl(new InboundLimits(4, 16, 1 << 20, 1 << 20, 1 << 20), reason -> {});
+      new InboundControl(new InboundLimits(4, 16, 1 << 20, 1 << 20, 1, 1 << 20), reason -> {});
   private final Connections connections =
       new Connections(new RateLimitedLog(() -> 0), null, inbound);
   private final CompletableFuture<Channel> served = new CompletableFuture<>();
@@ -99,7 +99,7 @@ class ProtocolDetectorTest {
 
   @Test
   void http1AboveTheConnectionLimitIsClosed() throws Exception {
-    connections.limitClients(0);
+    connections.limitClients(0, "raise it");
     request();
 
     assertThat(client.getInputStream().read()).isEqualTo(-1);

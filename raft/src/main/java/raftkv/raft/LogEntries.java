@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Consecutive entries in memory, added at the end and dropped at the front. */
 final class LogEntries {
   /** The heap that an entry's objects take, in addition to its bytes. */
-  private static final int OVERHEAD_BYTES = 88;
+  static final int OVERHEAD_BYTES = 88;
 
   /** The slots before {@link #head} are empty. They are removed in bulk. */
   private final ArrayList<@Nullable LogEntry> slots = new ArrayList<>();

@@ -482,6 +482,12 @@ public final class RaftNode {
     return log().commitIndex();
   }
 
+  /** The heap of the entries that are not committed, and so cannot leave memory. */
+  public long uncommittedHeapBytes() {
+    RaftLog log = log();
+    return log.uncommittedBytes() + LogEntries.OVERHEAD_BYTES * (log.lastIndex() - commitIndex());
+  }
+
   /** The last index of the part of the log that is durable. */
   public long durableIndex() {
     return stable.durableIndex();

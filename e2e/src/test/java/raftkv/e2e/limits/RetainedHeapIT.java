@@ -40,7 +40,6 @@ import raftkv.ports.MemoryPlan;
 import raftkv.proto.etcd.DeleteRangeRequest;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.RangeRequest;
-import raftkv.service.OutboundBudget;
 
 /**
  * Waiting requests take no more heap than their budgets charge (ADR 87). Each kind is sent until
@@ -64,7 +63,7 @@ class RetainedHeapIT {
 
   /** The share of the first connection. */
   private static final Budget PARKED =
-      new Budget(OutboundBudget.Limits.of(0).parkedBytes() / 4, Heap::requests);
+      new Budget(MemoryPlan.requestQueue(HEAP_BYTES) / 4, Heap::requests);
 
   /** What the transport may take for an open call: a part of what the limit on calls charges. */
   private static final long CALL_BYTES = HEAP_BYTES / MemoryPlan.streams(HEAP_BYTES) / 8;

@@ -15,7 +15,7 @@ public record StoreCapacity(NodeContext context, StateMachine machine) {
   }
 
   /** Below level 3, only this node's heap is known. */
-  private long smallestHeap() {
+  public long smallestHeap() {
     LimitBook book = machine.limitBook();
     return book == null ? ownHeap() : Math.min(ownHeap(), book.smallestHeap());
   }
@@ -23,6 +23,11 @@ public record StoreCapacity(NodeContext context, StateMachine machine) {
   /** The cap on {@link StateMachine#dataBytes}. */
   public long maxIndexBytes() {
     return MemoryPlan.index(smallestHeap());
+  }
+
+  /** The cap on the values that a write loads from the disk. */
+  public long maxLoadedBytes() {
+    return MemoryPlan.transaction(smallestHeap(), machine.heapBytes());
   }
 
   /** The cap on leases. Grants that are in flight when it is reached can exceed it. */

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 
@@ -17,7 +18,21 @@ final class PendingProposals {
   /** The fate of one write. */
   record Decided(WriteCall call, boolean applied) {}
 
-  private record Pending(long index, WriteCall call) {}
+  /** A proposal. It lets go of its write once that is answered, such as at its deadline. */
+  static final class Pending {
+    private final long index;
+    private @Nullable WriteCall call;
+
+    private Pending(long index, WriteCall call) {
+      this.index = index;
+      this.call = call;
+    }
+
+    /** Otherwise the command and its client's call would stay for as long as nothing commits. */
+    void forgetWrite() {
+      call = null;
+    }
+  }
 
   /** The proposals of one term, in ascending order of index. */
   private record OfTerm(long term, ArrayDeque<Pending> queue) {}
@@ -30,11 +45,12 @@ final class PendingProposals {
     }
     ArrayDeque<Pending> queue = terms.getLast().queue();
     Check.that(
-        queue.isEmpty() || queue.getLast().index() < position.index(),
+        queue.isEmpty() || queue.getLast().index < position.index(),
         "indexes of one term's proposals rise",
-        queue.isEmpty() ? 0 : queue.getLast().index(),
+        queue.isEmpty() ? 0 : queue.getLast().index,
         position.index());
-    queue.add(new Pending(position.index(), call));
+    call.proposal = new Pending(position.index(), call);
+    queue.add(call.proposal);
   }
 
   /**
@@ -48,12 +64,14 @@ final class PendingProposals {
     for (Iterator<OfTerm> each = terms.iterator(); each.hasNext(); ) {
       OfTerm ofTerm = each.next();
       ArrayDeque<Pending> queue = ofTerm.queue();
-      if (!queue.isEmpty() && queue.getFirst().index() == committed.index()) {
-        boolean same = ofTerm.term() == committed.term();
-        decided.add(new Decided(queue.removeFirst().call(), same));
+      if (!queue.isEmpty() && queue.getFirst().index == committed.index()) {
+        WriteCall call = queue.removeFirst().call;
+        if (call != null) {
+          decided.add(new Decided(call, ofTerm.term() == committed.term()));
+        }
       }
       Check.that(
-          queue.isEmpty() || queue.getFirst().index() > committed.index(),
+          queue.isEmpty() || queue.getFirst().index > committed.index(),
           "no undecided proposal has a committed index");
       if (queue.isEmpty()) {
         each.remove();
@@ -66,8 +84,11 @@ final class PendingProposals {
   List<WriteCall> takeThrough(long index) {
     List<WriteCall> taken = new ArrayList<>();
     for (OfTerm ofTerm : terms) {
-      while (!ofTerm.queue().isEmpty() && ofTerm.queue().getFirst().index() <= index) {
-        taken.add(ofTerm.queue().removeFirst().call());
+      while (!ofTerm.queue().isEmpty() && ofTerm.queue().getFirst().index <= index) {
+        WriteCall call = ofTerm.queue().removeFirst().call;
+        if (call != null) {
+          taken.add(call);
+        }
       }
     }
     terms.removeIf(ofTerm -> ofTerm.queue().isEmpty());
@@ -79,8 +100,8 @@ final class PendingProposals {
     List<WriteCall> calls = new ArrayList<>();
     for (OfTerm ofTerm : terms) {
       for (Pending pending : ofTerm.queue()) {
-        if (!pending.call().isDone()) {
-          calls.add(pending.call());
+        if (pending.call != null) {
+          calls.add(pending.call);
         }
       }
     }

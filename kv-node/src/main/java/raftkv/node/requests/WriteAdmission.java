@@ -11,6 +11,7 @@ import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.LogCapacity;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.StateMachine;
 
 /**
@@ -31,6 +32,7 @@ final class WriteAdmission {
 
   private final NodeContext context;
   private final NodePorts ports;
+  private final StoreCapacity capacity;
   private final BooleanSupplier snapshotOverdue;
   private final Supplier<ValueCheck> values;
 
@@ -41,6 +43,7 @@ final class WriteAdmission {
       Supplier<ValueCheck> values) {
     this.context = context;
     this.ports = ports;
+    this.capacity = new StoreCapacity(context, ports.machine());
     this.snapshotOverdue = snapshotOverdue;
     this.values = values;
   }
@@ -53,10 +56,7 @@ final class WriteAdmission {
     if (command.level() > ports.machine().level()) {
       return Refusal.levelTooLow();
     }
-    Refusal full =
-        command.freesSpace()
-            ? null
-            : new StoreCapacity(context, ports.machine()).refusal(command.newLeases());
+    Refusal full = command.freesSpace() ? null : capacity.refusal(command.newLeases());
     if (full != null) {
       return full;
     }
@@ -82,8 +82,12 @@ final class WriteAdmission {
 
   /** Returns what this node has to work off before it proposes anything, or null. */
   @Nullable String backlog() {
-    if (ports.log().unwrittenBytes() > context.config.maxUnwrittenBytes()) {
+    long unsettled = MemoryPlan.unsettledLog(capacity.smallestHeap());
+    if (ports.log().unwrittenBytes() > unsettled) {
       return "bytes waiting to be written to disk";
+    }
+    if (context.raft.uncommittedHeapBytes() > unsettled) {
+      return "uncommitted proposals";
     }
     if (context.applyLags() || hasPausedBacklog()) {
       return "entries waiting to be applied";
@@ -140,10 +144,10 @@ final class WriteAdmission {
 
   /** During a known shortage the core decides, because other nodes may have space. */
   private boolean hasDiskSpace(StateMachine.Examined command, int sizeBytes) {
-    LogCapacity capacity = ports.log().room(sizeBytes);
+    LogCapacity room = ports.log().room(sizeBytes);
     return command.freesSpace()
-        ? capacity != LogCapacity.NONE
-        : capacity == LogCapacity.FREE || context.state.isShort();
+        ? room != LogCapacity.NONE
+        : room == LogCapacity.FREE || context.state.isShort();
   }
 
   private boolean hasPausedBacklog() {

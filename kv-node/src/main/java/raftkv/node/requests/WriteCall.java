@@ -52,6 +52,9 @@ final class WriteCall extends PendingRequest<Written> {
   /** The number of its copy in {@link MarkedWrites}, which sets it; null if there is none. */
   @Nullable Integer mark;
 
+  /** Its newest place in {@link PendingProposals}, which sets it; null if it has had none. */
+  PendingProposals.@Nullable Pending proposal;
+
   /** The load of the values that the command needs; null if it has needed none so far. */
   ValueCheck.@Nullable Load load;
 
@@ -165,6 +168,9 @@ final class WriteCall extends PendingRequest<Written> {
   @Override
   public void answer(Outcome<Written> outcome) {
     state = State.DONE;
+    if (proposal != null) {
+      proposal.forgetWrite();
+    }
     if (load != null) {
       load.cancel();
     }

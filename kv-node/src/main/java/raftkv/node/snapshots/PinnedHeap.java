@@ -1,7 +1,9 @@
 package raftkv.node.snapshots;
 
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.NodeContext;
+import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.NodeState.CheckpointWait;
 import raftkv.ports.StateMachine;
 
@@ -37,12 +39,14 @@ final class PinnedHeap {
 
   private final NodeContext context;
   private final StateMachine machine;
+  private final LongSupplier connectionBytes;
   private @Nullable Pin pin;
   private long handOverNanos = Long.MAX_VALUE;
 
-  PinnedHeap(NodeContext context, StateMachine machine) {
+  PinnedHeap(NodeContext context, NodePorts ports) {
     this.context = context;
-    this.machine = machine;
+    this.machine = ports.machine();
+    this.connectionBytes = ports.connectionHeapBytes();
   }
 
   /** Called when the present state was captured. */
@@ -69,7 +73,8 @@ final class PinnedHeap {
     long allocated =
         Math.max(0, machine.allocatedBytes() - pin.allocatedBytes())
             + (machine.appliedIndex() - pin.index()) * ENTRY_BYTES;
-    long allowed = context.config.snapshots().captureBytes(stateBytes());
+    long allowed =
+        context.config.snapshots().captureBytes(stateBytes() + connectionBytes.getAsLong());
     return (double) Math.min(allocated, pin.heapBytes()) / allowed;
   }
 

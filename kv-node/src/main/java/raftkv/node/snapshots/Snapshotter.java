@@ -105,7 +105,7 @@ public final class Snapshotter {
     this.replicas = replicas;
     this.retention = retention;
     this.completions = completions;
-    this.pinned = new PinnedHeap(context, ports.machine());
+    this.pinned = new PinnedHeap(context, ports);
     this.waiters = new PendingRequests<>(context, context.requestLimit, this::onDeadline);
   }
 

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 import raftkv.raft.RaftConfig;
 
@@ -21,7 +22,6 @@ import raftkv.raft.RaftConfig;
  * @param maxOpenRequests the number of requests that the loop has taken and not answered
  * @param maxTurnRequests the number of requests that one turn takes
  * @param maxTurnBytes the size of the requests that one turn takes
- * @param maxUnwrittenBytes the size of a leader's log writes that are not durable yet
  * @param maxAnswerBytes the total size of large answers to writes that a leader has proposed and
  *     that are not decided
  * @param rerouteNanos the time after which a write that found no leader is routed again
@@ -45,7 +45,6 @@ public record NodeConfig(
     int maxOpenRequests,
     int maxTurnRequests,
     int maxTurnBytes,
-    long maxUnwrittenBytes,
     long maxAnswerBytes,
     long rerouteNanos,
     long diskHangNanos,
@@ -63,6 +62,28 @@ public record NodeConfig(
     Check.that(maxTurnRequests > 0 && maxTurnBytes > 0, "limits of a turn are positive");
     Check.that(rerouteNanos > 0 && digestNanos > 0, "intervals are positive");
     Check.that(upgradeDelayNanos >= 0, "the delay of an upgrade is not negative");
+  }
+
+  /** The same settings, with queues and checkpoints that fit into that heap. */
+  public NodeConfig withinHeap(long heapBytes) {
+    return new NodeConfig(
+        raft,
+        maxPeerMessages,
+        maxPeerBytes,
+        maxQueuedRequests,
+        Math.min(maxQueuedBytes, MemoryPlan.requestQueue(heapBytes)),
+        Math.min(maxOpenRequests, MemoryPlan.waitingRequests(heapBytes)),
+        maxTurnRequests,
+        maxTurnBytes,
+        Math.min(maxAnswerBytes, MemoryPlan.writeResults(heapBytes)),
+        rerouteNanos,
+        diskHangNanos,
+        digestNanos,
+        upgradeDelayNanos,
+        snapshots.withinHeap(heapBytes),
+        log,
+        join,
+        startsCold);
   }
 
   /** The same settings with another snapshot policy. */
@@ -105,7 +126,6 @@ public record NodeConfig(
         maxOpenRequests,
         maxTurnRequests,
         maxTurnBytes,
-        maxUnwrittenBytes,
         maxAnswerBytes,
         rerouteNanos,
         diskHangNanos,
@@ -128,7 +148,6 @@ public record NodeConfig(
         /* maxOpenRequests= */ 16_384,
         /* maxTurnRequests= */ 1_024,
         /* maxTurnBytes= */ 1 << 20,
-        /* maxUnwrittenBytes= */ 64L << 20,
         /* maxAnswerBytes= */ 16L << 20,
         /* rerouteNanos= */ MILLISECONDS.toNanos(20),
         /* diskHangNanos= */ SECONDS.toNanos(1),

@@ -1,6 +1,7 @@
 package raftkv.node.turn;
 
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import raftkv.node.contract.NodeFailure;
 import raftkv.ports.AdvisoryStore;
 import raftkv.ports.FenceStore;
@@ -17,6 +18,7 @@ import raftkv.raft.Bytes;
  *
  * @param machine the state machine, restored from the node's newest snapshot, or empty
  * @param valueCacheBytes the heap for values that are also on disk
+ * @param connectionHeapBytes the heap that the clients' connections take at present
  * @param tokenFile stores the encoded expiries in the background
  * @param deletesFile for the table of dropped deletes
  * @param failures called once, on any thread, when the node cannot continue; must end the process
@@ -29,6 +31,7 @@ public record NodePorts(
     SnapshotStore snapshots,
     ValueStore values,
     long valueCacheBytes,
+    LongSupplier connectionHeapBytes,
     TokenKeySource tokenKeys,
     TokenExpiries tokenExpiries,
     Consumer<Bytes> tokenFile,

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
+import raftkv.node.limits.StoreCapacity;
 import raftkv.node.requests.ValueCheck;
 import raftkv.node.turn.NodeContext;
 import raftkv.ports.StateMachine;
@@ -96,14 +97,20 @@ final class ProposalLoader {
     }
     Map<Load, List<ValueHandle>> trip = new LinkedHashMap<>();
     Set<ValueHandle> handles = new LinkedHashSet<>();
+    long maxBytes = new StoreCapacity(context, machine).maxLoadedBytes();
     long bytes = 0;
     for (Iterator<Load> next = queued.iterator(); next.hasNext() && bytes < TRIP_BYTES; ) {
       Load load = next.next();
       next.remove();
       List<ValueHandle> needed = machine.valuesNeeded(load.command);
-      trip.put(load, needed);
-      handles.addAll(needed);
-      bytes += needed.stream().mapToLong(ValueHandle::length).sum();
+      long neededBytes = needed.stream().mapToLong(ValueHandle::length).sum();
+      if (neededBytes > maxBytes) {
+        load.refuse(Refusal.tooManyValues(maxBytes));
+      } else {
+        trip.put(load, needed);
+        handles.addAll(needed);
+      }
+      bytes += neededBytes;
     }
     reading = true;
     readingSinceNanos = context.now();

@@ -23,6 +23,9 @@ import raftkv.state.KvStateMachine;
 
 /** The lines that calls on this node use. Bounds their memory, and their work per turn. */
 final class Lines {
+  /** The heap of a key's place in a line. */
+  static final int KEY_BYTES = 90;
+
   private static final int STEPS_PER_TURN = 128;
   private static final long RETRY_NANOS = 200_000_000L;
 
@@ -35,6 +38,7 @@ final class Lines {
   private final Set<Task> due = new LinkedHashSet<>();
   private boolean scheduled;
   private long keys;
+  private long nameBytes;
 
   /** Something that waits for a line or for the node. */
   interface Task {
@@ -79,6 +83,17 @@ final class Lines {
       Collections.max(byName.values(), Comparator.comparingInt(WaitingLine::size))
           .refuse(tooManyKeys());
     }
+  }
+
+  /** Charges a waiter's copies of a long name, which may take as much heap as the keys. */
+  boolean tryChargeName(long bytes) {
+    boolean fits = bytes == 0 || nameBytes == 0 || nameBytes + bytes <= (long) maxKeys * KEY_BYTES;
+    nameBytes += fits ? bytes : 0;
+    return fits;
+  }
+
+  void releaseName(long bytes) {
+    nameBytes -= bytes;
   }
 
   static Refusal tooManyKeys() {

@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
+import raftkv.ports.MemoryPlan;
 import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
@@ -17,7 +18,7 @@ import raftkv.state.model.KvValue;
 
 /** The calls of locks and elections that wait. One per node. */
 public final class LockService {
-  /** The number of keys that a node tracks in all lines together, at about 90 bytes each. */
+  /** The most keys that a node tracks in all lines together, in any heap. */
   public static final int MAX_KEYS = 250_000;
 
   private final Lines lines;
@@ -57,7 +58,7 @@ public final class LockService {
   /**
    * Creates the service.
    *
-   * @param maxKeys {@link #MAX_KEYS} in production
+   * @param maxKeys {@link #maxKeys} in production
    */
   public LockService(
       KvService service,
@@ -66,6 +67,11 @@ public final class LockService {
       EventLoop loop,
       int maxKeys) {
     this.lines = new Lines(service, machine, watches, loop, maxKeys);
+  }
+
+  /** The number of keys that a node with this heap tracks in all lines together. */
+  public static int maxKeys(long heapBytes) {
+    return (int) Math.min(MAX_KEYS, MemoryPlan.locks(heapBytes) / Lines.KEY_BYTES);
   }
 
   /**

@@ -31,6 +31,12 @@ import raftkv.state.model.Txn;
  * keeps its key, and with it the place for a retry through another node.
  */
 final class Waiter implements Lines.Task, LockService.Waiting {
+  /** The name is also in the key, in the bounds of both permitted ranges, and in the place. */
+  private static final int COPIES_OF_NAME = 8;
+
+  /** The limit on long-lived calls covers names up to this length. */
+  private static final int SHORT_NAME_BYTES = 256;
+
   private final Lines lines;
   private final Bytes name;
   private final Bytes key;
@@ -50,6 +56,7 @@ final class Waiter implements Lines.Task, LockService.Waiting {
   private boolean requestInFlight;
   private long withdrawByNanos;
   private boolean keepsKey;
+  private long chargedBytes;
 
   private record Position(WaitingLine line, Place own) {}
 
@@ -65,6 +72,12 @@ final class Waiter implements Lines.Task, LockService.Waiting {
 
   void enter(@Nullable KvValue value, long deadlineNanos) {
     Consumer<Refusal> refused = refusal -> finish(caller -> caller.refuse(refusal));
+    long bytes = (long) COPIES_OF_NAME * Math.max(0, name.length() - SHORT_NAME_BYTES);
+    if (!lines.tryChargeName(bytes)) {
+      refused.accept(Lines.tooManyKeys());
+      return;
+    }
+    chargedBytes = bytes;
     lines.service.whenPermitted(
         permit,
         deadlineNanos,
@@ -186,6 +199,8 @@ final class Waiter implements Lines.Task, LockService.Waiting {
   }
 
   private void leave() {
+    lines.releaseName(chargedBytes);
+    chargedBytes = 0;
     if (position != null) {
       position.line().removeWaiter(position.own(), this);
       position = null;

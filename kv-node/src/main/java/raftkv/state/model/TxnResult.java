@@ -1,6 +1,8 @@
 package raftkv.state.model;
 
+import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -118,21 +120,56 @@ public sealed interface TxnResult {
       writeFields(writer);
     }
 
-    /** All entries in the results, including nested ones. */
+    /**
+     * All entries in the results, including nested ones. It is a view, because a range may have
+     * millions, and one without values creates each entry only when it is read.
+     */
     public List<KvEntry> entries() {
-      List<KvEntry> all = new ArrayList<>();
+      List<List<KvEntry>> parts = new ArrayList<>();
+      addParts(parts);
+      return parts.size() == 1 ? parts.get(0) : new JoinedEntries(parts);
+    }
+
+    private void addParts(List<List<KvEntry>> parts) {
       for (TxnResult result : results) {
         if (result instanceof Stored stored && stored.previous() != null) {
-          all.add(stored.previous());
-        } else if (result instanceof Removed removed) {
-          all.addAll(removed.previous());
-        } else if (result instanceof Found found) {
-          all.addAll(found.range().entries());
+          parts.add(List.of(stored.previous()));
+        } else if (result instanceof Removed removed && !removed.previous().isEmpty()) {
+          parts.add(removed.previous());
+        } else if (result instanceof Found found && !found.range().entries().isEmpty()) {
+          parts.add(found.range().entries());
         } else if (result instanceof Branch nested) {
-          all.addAll(nested.entries());
+          nested.addParts(parts);
         }
       }
-      return all;
+    }
+
+    /** Several lists, none of them empty, as one. */
+    private static final class JoinedEntries extends AbstractList<KvEntry> {
+      private final List<List<KvEntry>> parts;
+
+      /** The position of each part's first entry, and then the size. */
+      private final int[] starts;
+
+      JoinedEntries(List<List<KvEntry>> parts) {
+        this.parts = parts;
+        this.starts = new int[parts.size() + 1];
+        for (int i = 0; i < parts.size(); i++) {
+          starts[i + 1] = starts[i] + parts.get(i).size();
+        }
+      }
+
+      @Override
+      public KvEntry get(int index) {
+        int found = Arrays.binarySearch(starts, index);
+        int part = found >= 0 ? found : -found - 2;
+        return parts.get(part).get(index - starts[part]);
+      }
+
+      @Override
+      public int size() {
+        return starts[parts.size()];
+      }
     }
 
     /** Writes the fields after the kind. */

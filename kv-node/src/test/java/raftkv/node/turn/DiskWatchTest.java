@@ -160,27 +160,7 @@ class DiskWatchTest {
   @Test
   void limitsBytesThatAreNotDurableYet() {
     FixedCluster cluster = new FixedCluster(1, 74);
-    cluster.tuning =
-        of ->
-            new NodeConfig(
-                of.raft(),
-                256,
-                8 << 20,
-                8_192,
-                32 << 20,
-                16_384,
-                1_024,
-                1 << 20,
-                1_000L,
-                16L << 20,
-                of.rerouteNanos(),
-                of.diskHangNanos(),
-                of.digestNanos(),
-                of.upgradeDelayNanos(),
-                of.snapshots(),
-                LogPolicy.DEFAULT,
-                JoinSettings.NONE,
-                false);
+    cluster.tuning = of -> of.withSnapshots(of.snapshots().withinHeap(32 * 1_000));
     cluster.startAll();
     KvNode node = cluster.awaitLeader();
     node.hang(Job.DISK);
@@ -190,6 +170,7 @@ class DiskWatchTest {
     Outcome<Written> second = cluster.await(node.write("y=1", true, Routing.ANY, 100));
 
     assertThat(second).matches(outcome -> outcome.isRefusedFor(Reason.OVERLOADED));
+    assertThat(second.refusal().sentence()).endsWith("bytes waiting to be written to disk");
     assertThat(second.refusal().fate()).isEqualTo(Refusal.Fate.NOT_APPLIED);
     node.unhang(Job.DISK);
     assertThat(cluster.await(first)).matches(Outcome::isDone);

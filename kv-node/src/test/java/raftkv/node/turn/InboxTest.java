@@ -40,7 +40,6 @@ class InboxTest {
             turnRequests,
             100,
             1_000,
-            1_000,
             1,
             1,
             1,

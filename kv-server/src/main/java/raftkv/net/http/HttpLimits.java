@@ -1,6 +1,7 @@
 package raftkv.net.http;
 
 import java.time.Duration;
+import raftkv.ports.MemoryPlan;
 
 /**
  * The limits of one HTTP port.
@@ -29,6 +30,12 @@ public record HttpLimits(
   public static final HttpLimits MONITORING =
       new HttpLimits(
           Duration.ofSeconds(10), Duration.ofSeconds(10), 8 << 10, 8 << 10, 2 << 20, false);
+
+  /** The same limits, with bodies that fit into that heap. */
+  public HttpLimits withinHeap(long heapBytes) {
+    long buffered = Math.min(bufferedBytes, MemoryPlan.requestQueue(heapBytes));
+    return new HttpLimits(receive, idle, headerBytes, bodyBytes, buffered, keepAlive);
+  }
 
   /** Exempt from {@link #bufferedBytes}, so that large uploads cannot block lease renewals. */
   static final int SMALL_BODY_BYTES = 4 << 10;

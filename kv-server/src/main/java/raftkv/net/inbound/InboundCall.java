@@ -258,8 +258,9 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
     return hasEnded() ? 0 : heldBytes + Math.max(0, connection.unreadBytes(stream) - covered);
   }
 
-  /** Sets the size of the messages that were read ahead of the handler. */
-  void hold(int bytes) {
+  /** Sets the size of the messages that were read into the heap, ahead of the handler. */
+  void hold(int heapBytes) {
+    int bytes = (int) Math.min(Integer.MAX_VALUE / 2, (long) heapBytes * node.limits.heapWeight());
     boolean hasGrown = bytes > heldBytes;
     heldBytes = bytes;
     if (hasGrown && !hasEnded()) {

@@ -4,6 +4,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
@@ -27,6 +28,9 @@ public final class InboundControl {
   static final ThreadLocal<@Nullable StartingCall> STARTING = new ThreadLocal<>();
 
   volatile @Nullable EarlyRefusal earlyRefusal;
+
+  /** See {@link #headerTableBytes()}. */
+  final AtomicLong headerTables = new AtomicLong();
 
   // Guarded by this.
   private final CallCounts calls = new CallCounts();
@@ -99,6 +103,11 @@ public final class InboundControl {
 
   synchronized void returnWideWindow() {
     wideWindows--;
+  }
+
+  /** The heap that HTTP/2's header tables may take by now, on all connections. */
+  public long headerTableBytes() {
+    return headerTables.get();
   }
 
   /** Whether no call is counted, and none holds or awaits memory. */

@@ -44,6 +44,9 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
    */
   private static final int READ_AHEAD_BYTES = 16 << 10;
 
+  /** The part of that which the limit on streams covers. */
+  private static final int UNCOUNTED_BYTES = 4 << 10;
+
   /** What a message takes besides its bytes. Empty ones must count too. */
   private static final int MESSAGE_BYTES = 64;
 
@@ -389,10 +392,10 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
       askForMore();
     }
 
-    /** The last request may be of any size. What exceeds the limit counts as backlog. */
+    /** The last request may be of any size, so they count as backlog. */
     private void addAhead(int bytes) {
       aheadBytes += bytes;
-      stream.hold(Math.max(0, aheadBytes - READ_AHEAD_BYTES));
+      stream.hold(Math.max(0, aheadBytes - UNCOUNTED_BYTES));
     }
 
     @Override
@@ -451,12 +454,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
     static Request of(InputStream message) {
       try {
-        if (!(message instanceof KnownLength)) {
-          return new Request(message.readAllBytes(), null);
-        }
-        byte[] bytes = new byte[message.available()];
-        message.readNBytes(bytes, 0, bytes.length);
-        return new Request(bytes, null);
+        return new Request(WireRequest.readAll(message), null);
       } catch (IOException malformed) {
         return new Request(new byte[0], Status.INTERNAL.withCause(malformed).asRuntimeException());
       } catch (StatusRuntimeException tooLarge) {

@@ -45,7 +45,7 @@ class HttpServerTest {
 
   /** Has memory for one large request at a time. */
   private final InboundControl inbound =
-      new InboundControl(new InboundLimits(4, 16, LARGE, 1 << 20, 4 << 20), reason -> {});
+      new InboundControl(new InboundLimits(4, 16, LARGE, 1 << 20, 1, 4 << 20), reason -> {});
 
   private final HttpServer reserving =
       new HttpServer(LIMITS, new Recorder(), timer.eventLoop(), () -> 0, inbound);

@@ -14,7 +14,8 @@ import org.junit.jupiter.api.Timeout;
 /** Two connections on different threads share the budget. */
 @Timeout(60)
 class InboundBudgetTest {
-  private final InboundBudget budget = new InboundBudget(new InboundLimits(4, 16, 100, 100, 100));
+  private final InboundBudget budget =
+      new InboundBudget(new InboundLimits(4, 16, 100, 100, 1, 100));
   private final Call first = new Call();
   private final Call second = new Call();
 

@@ -21,7 +21,7 @@ class InboundControlTest {
   private static final byte[] SMALL = message(100);
 
   private final InboundControl control =
-      new InboundControl(new InboundLimits(40, 16, 4 * MIB, 4 * MIB, 5 * MIB), reason -> {});
+      new InboundControl(new InboundLimits(40, 16, 4 * MIB, 4 * MIB, 1, 5 * MIB), reason -> {});
   private final MemoryConnection first = new MemoryConnection(control);
   private final MemoryConnection second = new MemoryConnection(control);
   private final MemoryConnection third = new MemoryConnection(control);
@@ -43,6 +43,25 @@ class InboundControlTest {
 
     first.open(CallKind.LONG_LIVED);
     assertThat(first.exceeded).singleElement().asString().contains("one connection may have 20");
+  }
+
+  @Test
+  void headerTablesAreChargedAsCallsFillThemUntilTheConnectionCloses() {
+    assertThat(control.headerTableBytes()).isZero();
+    open(first, CallKind.LONG_LIVED, 20);
+    open(second, CallKind.LONG_LIVED, 2);
+    assertThat(control.headerTableBytes()).isEqualTo((16 + 2) << 10);
+
+    first.disconnect();
+
+    assertThat(control.headerTableBytes()).isEqualTo(2 << 10);
+  }
+
+  @Test
+  void requestsThatWereReadIntoTheHeapCountByTheirWeight() {
+    InboundLimits limits = InboundLimits.of(256 * MIB, 4096L * MIB, 4 * MIB);
+
+    assertThat(limits.backlogBytes() / limits.heapWeight()).isEqualTo(16 * MIB);
   }
 
   @Test
