@@ -178,7 +178,8 @@ public final class ApiServer {
         List.of(
             new ConnectionGuard(node.connections(), errors),
             new AccessGuard(node, shared, wordings, services.authenticator(), log, () -> auditing));
-    return new GuardedMethods(node, shared, log, guards, new OpenStreams(loop, wordings), all);
+    return new GuardedMethods(
+        node, shared, log, guards, wordings, new OpenStreams(loop, wordings), all);
   }
 
   /** How each service words a refusal, by its name. */

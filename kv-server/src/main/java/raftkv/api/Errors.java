@@ -104,6 +104,11 @@ public final class Errors {
     return (mayBeRetry ? status : status.with("outcome", "NOT_APPLIED")).build();
   }
 
+  /** The error of a request that was not parsed. It gets no outcome, for the same reason. */
+  public StatusRuntimeException ofUnparsed(Refusal refusal) {
+    return status(refusal).build();
+  }
+
   /** The error of a long-lived call above the limit. An immediate retry would fail too. */
   StatusRuntimeException tooManyStreams(String limit) {
     return new ErrorStatus(

@@ -10,6 +10,7 @@ import io.grpc.ServerBuilder;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
+import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -20,6 +21,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
 import raftkv.net.inbound.AbortableCall;
@@ -80,13 +82,14 @@ public final class GuardedMethods extends HandlerRegistry {
       ApiServer.Shared shared,
       RefusalLog log,
       List<Guard> guards,
+      Map<String, Function<Refusal, StatusRuntimeException>> wordings,
       OpenStreams streams,
       List<ServerServiceDefinition> services) {
     this.node = node;
     this.budget = shared.service().budget();
     this.errors = shared.errors();
     this.shedding = shared.shedding();
-    this.messages = new MessageGuard(node.loop(), errors, log);
+    this.messages = new MessageGuard(node, errors, log, wordings);
     this.guards = guards;
     this.streams = streams;
     this.services =
@@ -207,7 +210,7 @@ public final class GuardedMethods extends HandlerRegistry {
             ? descriptor.toBuilder().setType(MethodDescriptor.MethodType.SERVER_STREAMING).build()
             : descriptor;
     return ServerMethodDefinition.create(
-        MessageGuard.reportingFaults(served),
+        messages.reportingFaults(served),
         (transport, headers) -> {
           node.loop().checkThread();
           GuardedCall<Q, A> call =

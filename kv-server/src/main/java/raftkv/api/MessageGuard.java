@@ -1,19 +1,31 @@
 package raftkv.api;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Grpc;
+import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.IOException;
 import java.io.InputStream;
+import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.RequestParts.TooManyPartsException;
 import raftkv.errors.Causes;
+import raftkv.errors.Refusal;
+import raftkv.net.inbound.WireRequest;
+import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.ports.EventLoop;
+import raftkv.proto.kv.v1.KvServiceGrpc;
 
 /**
- * Refuses requests that are too large or cannot be parsed, for every method. The caller gets an
- * error with details, and the handler does not see the request. Without this guard gRPC would
- * answer UNKNOWN and log a stack trace.
+ * Refuses requests that are too large, have too many {@linkplain RequestParts parts} or cannot be
+ * parsed, for every method. The caller gets an error with details, and the handler does not see the
+ * request. Without this guard gRPC would answer UNKNOWN and log a stack trace.
  *
  * <p>Every event of every call passes here, so this is also where the thread is checked (ADR 35).
  */
@@ -21,18 +33,25 @@ final class MessageGuard {
   private final EventLoop loop;
   private final Errors errors;
   private final RefusalLog log;
+  private final RequestParts parts;
+  private final Map<String, Function<Refusal, StatusRuntimeException>> wordings;
 
-  MessageGuard(EventLoop loop, Errors errors, RefusalLog log) {
-    this.loop = loop;
+  /** Takes the wording of refusals for each service that has its own. */
+  MessageGuard(
+      ApiServer.Node node,
+      Errors errors,
+      RefusalLog log,
+      Map<String, Function<Refusal, StatusRuntimeException>> wordings) {
+    this.loop = node.loop();
     this.errors = errors;
     this.log = log;
+    this.parts = new RequestParts(node.machine(), node.requests());
+    this.wordings = wordings;
   }
 
   /** Returns the method with a parser that reports its errors instead of throwing them. */
-  static <Q, A> MethodDescriptor<Received<Q>, A> reportingFaults(MethodDescriptor<Q, A> method) {
-    return method.toBuilder(
-            new ReportingMarshaller<>(method.getRequestMarshaller()),
-            method.getResponseMarshaller())
+  <Q, A> MethodDescriptor<Received<Q>, A> reportingFaults(MethodDescriptor<Q, A> method) {
+    return method.toBuilder(new ReportingMarshaller<>(method), method.getResponseMarshaller())
         .build();
   }
 
@@ -46,13 +65,28 @@ final class MessageGuard {
   /**
    * A received request.
    *
-   * @param message null if the bytes cannot be parsed
+   * @param message null if the bytes were not parsed
    * @param fault the parser's error, or OK
+   * @param excess not null if the request has too many parts
    */
-  record Received<Q>(@Nullable Q message, Status fault) {}
+  record Received<Q>(@Nullable Q message, Status fault, @Nullable TooManyPartsException excess) {}
 
-  private record ReportingMarshaller<Q>(MethodDescriptor.Marshaller<Q> usual)
-      implements MethodDescriptor.Marshaller<Received<Q>> {
+  private final class ReportingMarshaller<Q> implements MethodDescriptor.Marshaller<Received<Q>> {
+    private final MethodDescriptor.Marshaller<Q> usual;
+
+    /** Null if the method bounds its requests itself, as pipelines and members do. */
+    private final @Nullable Message prototype;
+
+    ReportingMarshaller(MethodDescriptor<Q, ?> method) {
+      this.usual = method.getRequestMarshaller();
+      this.prototype =
+          ConnectionGuard.kindOf(method) != CallKind.MEMBER
+                  && usual instanceof MethodDescriptor.PrototypeMarshaller<Q> generated
+                  && generated.getMessagePrototype() instanceof Message message
+              ? message
+              : null;
+    }
+
     @Override
     public InputStream stream(Received<Q> request) {
       throw new UnsupportedOperationException("a server sends no requests");
@@ -61,13 +95,30 @@ final class MessageGuard {
     @Override
     public Received<Q> parse(InputStream stream) {
       try {
-        return new Received<>(usual.parse(stream), Status.OK);
+        return new Received<>(parseBounded(stream), Status.OK, null);
+      } catch (TooManyPartsException excess) {
+        return new Received<>(null, Status.OK, excess);
+      } catch (IOException malformed) {
+        return unreadable(Status.INTERNAL.withDescription(Causes.message(malformed)));
       } catch (StatusRuntimeException malformed) {
         Status fault = malformed.getStatus();
         Throwable cause = malformed.getCause();
-        return new Received<>(
-            null, cause == null ? fault : fault.withDescription(Causes.message(cause)));
+        return unreadable(cause == null ? fault : fault.withDescription(Causes.message(cause)));
       }
+    }
+
+    private Received<Q> unreadable(Status fault) {
+      return new Received<>(null, fault, null);
+    }
+
+    @SuppressWarnings("unchecked") // The prototype is a Q.
+    private Q parseBounded(InputStream stream) throws IOException, TooManyPartsException {
+      if (prototype == null
+          || (stream instanceof KnownLength && stream.available() <= RequestParts.SMALL_BYTES)) {
+        return usual.parse(stream);
+      }
+      ByteString bytes = UnsafeByteOperations.unsafeWrap(WireRequest.readAll(stream));
+      return (Q) parts.parse(bytes, prototype.getParserForType(), prototype.getDescriptorForType());
     }
   }
 
@@ -77,6 +128,9 @@ final class MessageGuard {
     private final @Nullable TransportFault transport = TransportFault.ofThisCall();
     private boolean passedOn;
 
+    /** Whether a request had too many parts. The call is aborted as soon as that is confirmed. */
+    private boolean hasExcess;
+
     Events(GuardedCall<Q, ?> call) {
       this.call = call;
     }
@@ -85,12 +139,28 @@ final class MessageGuard {
     public void onMessage(Received<Q> received) {
       loop.checkThread();
       Q message = received.message();
-      if (message != null) {
+      TooManyPartsException excess = received.excess();
+      if (hasExcess) {
+        return;
+      } else if (excess != null) {
+        hasExcess = true;
+        parts.refuse(excess, this::refuseUnparsed);
+      } else if (message != null) {
         passedOn = true;
         call.onRequest();
         call.handler().onMessage(message);
       } else if (!call.isAborted()) {
         refuse(received.fault());
+      }
+    }
+
+    private void refuseUnparsed(Refusal refusal) {
+      String service = call.getMethodDescriptor().getServiceName();
+      if (call.isOpen()) {
+        call.abort(
+            KvServiceGrpc.SERVICE_NAME.equals(service)
+                ? errors.ofUnparsed(refusal)
+                : wordings.getOrDefault(service, errors::ofUnparsed).apply(refusal));
       }
     }
 
@@ -105,7 +175,7 @@ final class MessageGuard {
     @Override
     public void onHalfClose() {
       loop.checkThread();
-      if (!call.isAborted()) {
+      if (!call.isAborted() && !hasExcess) {
         call.whenAdmitted(this::halfClose);
       }
     }

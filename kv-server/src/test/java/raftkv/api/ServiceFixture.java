@@ -153,7 +153,8 @@ final class ServiceFixture implements AutoCloseable {
 
   private ManagedChannel serve(
       List<GuardedMethods.Guard> guards, List<ServerServiceDefinition> services) {
-    GuardedMethods methods = new GuardedMethods(node, shared, log, guards, streams, services);
+    GuardedMethods methods =
+        new GuardedMethods(node, shared, log, guards, wordings, streams, services);
     String name = InProcessServerBuilder.generateName();
     Server server = methods.serve(InProcessServerBuilder.forName(name).directExecutor());
     try {

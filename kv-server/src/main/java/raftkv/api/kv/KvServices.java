@@ -5,6 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import raftkv.api.ApiServer;
 import raftkv.api.LeaderGuard;
+import raftkv.api.RequestParts;
 import raftkv.api.ServiceMethods;
 import raftkv.errors.Refusal;
 import raftkv.proto.kv.v1.KvServiceGrpc;
@@ -16,7 +17,12 @@ public final class KvServices {
   /** Creates the services. */
   public static ApiServer.Api of(ApiServer.Node node, ApiServer.Shared shared) {
     DataRequests data = new DataRequests(node, shared);
-    Pipelines pipelines = new Pipelines(node.requests(), data, shared.errors());
+    Pipelines pipelines =
+        new Pipelines(
+            node.requests(),
+            data,
+            shared.errors(),
+            new RequestParts(node.machine(), node.requests()));
     WatchStreams watches = new WatchStreams(node.requests(), data, shared.watches());
     ServerServiceDefinition kv =
         new KvCalls(node.requests(), data, pipelines, watches).bindService();

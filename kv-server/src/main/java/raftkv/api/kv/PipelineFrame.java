@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
-import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Causes;
+import raftkv.net.inbound.WireRequest;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.PipelineRequest;
 
@@ -75,10 +75,7 @@ record PipelineFrame(List<Unparsed> calls, int count, @Nullable String fault) {
     @Override
     public PipelineFrame parse(InputStream stream) {
       try {
-        return read(
-            stream instanceof KnownLength
-                ? stream.readNBytes(stream.available())
-                : stream.readAllBytes());
+        return read(WireRequest.readAll(stream));
       } catch (IOException | StatusRuntimeException undecodable) {
         return new PipelineFrame(List.of(), 0, Causes.message(undecodable));
       }

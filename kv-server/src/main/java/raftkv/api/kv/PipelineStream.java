@@ -1,11 +1,11 @@
 package raftkv.api.kv;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,6 +20,7 @@ import raftkv.api.Call;
 import raftkv.api.CallMetrics;
 import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
+import raftkv.api.RequestParts;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.proto.kv.v1.PipelineAnswer;
@@ -146,8 +147,15 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     int size = unparsed.bytes().size();
     PipelineCall call;
     try {
-      call = PipelineCall.parseFrom(unparsed.bytes());
-    } catch (InvalidProtocolBufferException malformed) {
+      call =
+          pipelines
+              .parts()
+              .parse(unparsed.bytes(), PipelineCall.parser(), PipelineCall.getDescriptor());
+    } catch (RequestParts.TooManyPartsException excess) {
+      long id = unparsed.id();
+      pipelines.parts().refuse(excess, why -> refuse(id, size, pipelines.errors().ofUnparsed(why)));
+      return;
+    } catch (IOException malformed) {
       String fault = String.valueOf(malformed.getMessage());
       refuse(unparsed.id(), size, pipelines.errors().malformed(fault));
       return;

@@ -16,6 +16,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.Errors;
 import raftkv.api.GuardedCall;
+import raftkv.api.RequestParts;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
@@ -43,14 +44,15 @@ final class Pipelines {
   private final Requests requests;
   private final DataRequests data;
   private final Errors errors;
+  private final RequestParts parts;
 
   private final Set<PipelineStream> open = new LinkedHashSet<>();
 
   /** Why this node does not serve while it is not a member. */
   private @Nullable Refusal suspension;
 
-  Pipelines(Requests requests, DataRequests data, Errors errors) {
-
+  Pipelines(Requests requests, DataRequests data, Errors errors, RequestParts parts) {
+    this.parts = parts;
     this.requests = requests;
     this.data = data;
     this.errors = errors;
@@ -107,6 +109,10 @@ final class Pipelines {
 
   DataRequests data() {
     return data;
+  }
+
+  RequestParts parts() {
+    return parts;
   }
 
   Errors errors() {
