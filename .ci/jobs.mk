@@ -105,6 +105,10 @@ cloud-%: private kind = alone
 cloud-%: build cloud-programs; bench/run $*
 cloud-upgrade: build cloud-programs newest-release; bench/run upgrade "released=$$(build_release $(newest))"
 
+## heap        no node runs out of memory in a store that is 90% full; needs an idle machine
+heap: private kind = alone
+heap: build cloud-programs; bench/run heap
+
 ## clients     what kv-client, etcd's Go client and jetcd notice when a node fails, lags or stops; needs an idle machine
 clients: $(addprefix clients-,faults slow-node stops streams surroundings)
 clients-%: private kind = alone

@@ -1,0 +1,291 @@
+"""Nodes whose key index is 90% full, under each load that takes much heap, and under all at once."""
+
+import contextlib
+import json
+import re
+import resource
+import socket
+import subprocess
+import threading
+import time
+from collections.abc import Callable, Generator
+from functools import partial
+
+from cluster import Cluster, Node, System, each, seconds_until, together
+from hardware import GP3, UNLIMITED
+from session import Session
+
+VALUE_BYTES = 500
+# With its key, as the key index counts it.
+ENTRY_BYTES = 632
+FULL = 0.9
+CONNECTIONS = 12_000
+MIB = 1 << 20
+HTTP2_GREETING = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
+# This process may not have the descriptors for two.
+ONE_CROWD = threading.Lock()
+OK, TOO_MANY_OPERATIONS = "", "too many operations"
+
+
+def varint(number: int) -> bytes:
+    return bytes([number]) if number < 0x80 else bytes([number & 0x7F | 0x80]) + varint(number >> 7)
+
+
+def field(number: int, value: bytes | int) -> bytes:
+    """One field in protobuf's encoding."""
+    if isinstance(value, int):
+        return varint(number << 3) + varint(value)
+    return varint(number << 3 | 2) + varint(len(value)) + value
+
+
+def keys(prefix: bytes) -> bytes:
+    """The key and range_end of a RangeRequest or DeleteRangeRequest."""
+    return field(1, prefix) + field(2, prefix + b"\xff")
+
+
+def put(key: bytes, size: int) -> bytes:
+    return field(1, key) + field(2, bytes(size))
+
+
+def then(operation: int, request: bytes) -> bytes:
+    """An operation of a TxnRequest: 1 is a range, 2 a put, 3 a delete and 4 a nested transaction."""
+    return field(2, field(operation, request))
+
+
+def unless_value(key: bytes) -> bytes:
+    """A condition of a TxnRequest that reads the key's value, and holds."""
+    return field(1, field(1, 3) + field(2, 3) + field(3, key) + field(7, b"other"))
+
+
+def call(node: Node, method: str, request: bytes, timeout: str = "60S") -> str:
+    """Calls a method of etcd's KV service over gRPC. Returns the error's text, or an empty one."""
+    words = ["nsenter", f"--net={node.host.network}", "curl", "-s", "--noproxy", "*", "--http2-prior-knowledge"]
+    words += ["-o", "/dev/null", "-D", "-", "--data-binary", "@-", "-m", "90"]
+    words += ["-H", "content-type: application/grpc", "-H", "te: trailers", "-H", f"grpc-timeout: {timeout}"]
+    body = b"\0" + len(request).to_bytes(4, "big") + request
+    url = f"http://127.0.0.1:2379/etcdserverpb.KV/{method}"
+    headers = subprocess.run([*words, url], input=body, stdout=subprocess.PIPE, check=False).stdout.decode()
+    return OK if "grpc-status: 0\r" in headers else "".join(re.findall("grpc-message: (.*)\r", headers)) or "no response"
+
+
+def output_of(node: Node, command: list[str], text: str) -> str:
+    words = ["nsenter", f"--net={node.host.network}", *command]
+    done = subprocess.run(words, input=text, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    return done.stdout
+
+
+def cli(node: Node, *words: str, text: str = "") -> str:
+    return output_of(node, [f"{node.system.path}/bin/kv-cli", "--endpoints=localhost:2379", *words], text)
+
+
+def post(node: Node, path: str, body: object) -> str:
+    url = f"http://127.0.0.1:2379{path}"
+    command = ["curl", "-s", "--noproxy", "*", "-H", "Content-Type: application/json", "--data-binary", "@-", url]
+    return output_of(node, command, json.dumps(body, separators=(",", ":")))
+
+
+@contextlib.contextmanager
+def idle_connections(node: Node, count: int) -> Generator[None]:
+    def connect() -> None:
+        node.host.adopt_thread()
+        for _ in range(count):
+            with contextlib.suppress(OSError):
+                connection = sockets.enter_context(socket.create_connection(("127.0.0.1", 2379), 5))
+                connection.sendall(HTTP2_GREETING)
+
+    with ONE_CROWD, contextlib.ExitStack() as sockets:
+        together(connect)
+        yield
+
+
+class FullCluster:
+    def __init__(self, session: Session, cluster: Cluster, heap_mib: int) -> None:
+        self.session = session
+        self.cluster = cluster
+        self.heap_mib = heap_mib
+        self.title = f"{heap_mib} MiB"
+        self.speed = UNLIMITED
+        self.keys = int(FULL * heap_mib * MIB * 5 / 8 / ENTRY_BYTES)
+        self.wrong: list[str] = []
+        cluster.environment["KV_HEAP"] = f"{heap_mib}m"
+
+    def expect(self, what: str, expected: str, outcome: str) -> None:
+        if expected not in outcome if expected else outcome:
+            self.wrong.append(what)
+            print(f"{self.title}: {what}: expected '{expected}', but got '{outcome[:300]}'", flush=True)
+
+    def overwrite(self, node: Node, seconds: float = 300) -> None:
+        node.load("fill", seconds, size=VALUE_BYTES, keys=self.keys, in_flight=1000)
+
+    def fill(self) -> None:
+        self.cluster.set_speed(UNLIMITED)
+        self.cluster.start()
+        leader = self.cluster.leader()
+        self.overwrite(leader)
+        for number in range(22):
+            self.expect("the largest value", OK, call(leader, "Put", put(b"large%d" % number, 3 * MIB // 2)))
+        usage = json.loads(cli(leader, "limits", "-o", "json"))["usage"]
+        percent = 100 * int(usage["index_bytes"]) / int(usage["max_index_bytes"])
+        self.session.record(self.cluster, f"{self.title}: points below 90% full", max(0, 90 - percent), at_most=1)
+
+    def catch_up(self) -> None:
+        """A follower's checkpoint falls due while it applies what it has missed."""
+        follower = self.cluster.follower()
+        self.cluster.set_speed(UNLIMITED)
+        each(self.cluster.nodes, lambda node: cli(node, "snapshot"))
+        follower.stop()
+        for _ in range(4):
+            self.overwrite(self.cluster.leader())
+        self.cluster.set_speed(self.speed)
+        follower.start()
+
+    def oversized_transactions(self) -> None:
+        node = self.cluster.leader()
+        self.expect("kv-cli txn", "the limit is 128", cli(node, "txn", text="get a\n" * 500_000))
+        self.expect("etcd's Txn", TOO_MANY_OPERATIONS, call(node, "Txn", then(1, field(1, b"a")) * 590_000))
+        self.expect("JSON", TOO_MANY_OPERATIONS, post(node, "/v3/kv/txn", {"success": [{}] * 1_000_000}))
+        unknown_fields = b"".join(field(number, 0) for number in range(100, 800_000))
+        self.expect("unknown fields", OK, call(node, "Range", field(1, b"a") + unknown_fields))
+
+    def hung_followers(self) -> None:
+        """Clients retry their puts while nothing commits."""
+        leader = self.cluster.leader()
+        seconds = 12
+        for node in self.cluster.nodes:
+            if node is not leader:
+                node.host.disk.ask("stall", 1000 * seconds)
+        end = time.monotonic() + seconds
+
+        def retry(client: int) -> None:
+            while time.monotonic() < end:
+                call(leader, "Put", put(b"retried%d" % client, 500_000), "300m")
+
+        each(range(16), retry)
+
+    def many_connections(self) -> None:
+        leader = self.cluster.leader()
+        with idle_connections(leader, CONNECTIONS):
+            self.expect("a further client", "capacity limit reached", post(leader, "/v1/get", {"key": "a"}))
+
+    def largest_requests(self) -> None:
+        node = self.cluster.leader()
+        data = keys(b"k%d" % VALUE_BYTES)
+        only_keys = data + field(8, 1)
+        nested = then(1, field(1, b"a")) * 31
+        two_values = b"".join(then(2, put(b"%d" % number * (64 << 10), 3 * MIB // 2)) for number in range(2))
+        for what, method, request, expected in (
+            ("all keys", "Range", data, OK),
+            ("all keys, without values", "Range", only_keys, OK),
+            ("all keys, sorted", "Range", only_keys + field(5, 2) + field(6, 3), OK),
+            ("all keys, four times", "Txn", then(1, only_keys) * 4, OK),
+            ("1,024 operations", "Txn", then(4, nested) * 32, OK),
+            ("4,032 KiB", "Txn", two_values + then(2, put(b"rest", 828 << 10)), OK),
+            ("15 MiB of values", "Txn", self.comparison_of(10), OK),
+        ):
+            self.expect(what, expected, call(node, method, request))
+        call(node, "Txn", self.comparison_of(21))
+        self.expect("3 MiB of JSON", "header", post(node, "/v3/kv/put", {"key": "eA==", "value": "A" * 2 * MIB}))
+        self.largest_transaction(node)
+
+    @staticmethod
+    def comparison_of(values: int) -> bytes:
+        """A small heap may refuse the most that the limit allows, which is 21 of these values."""
+        return b"".join(unless_value(b"large%d" % number) for number in range(values)) + then(2, put(b"x", 1))
+
+    def largest_transaction(self, node: Node) -> None:
+        """With the highest --txn-ops, creates 131,072 keys in the largest steps that fit, and deletes them at once."""
+        cli(node, "limits", "--txn-ops", "65536")
+        created, count = 0, 65_536
+        while created < 131_072 and count > 128:
+            puts = b"".join(then(2, put(b"t%x" % number, 0)) for number in range(created, min(131_072, created + count)))
+            outcome = call(node, "Txn", puts)
+            if TOO_MANY_OPERATIONS in outcome:
+                count = count * 7 // 8
+            elif outcome == OK:
+                created += count
+            else:
+                self.expect("the largest transaction", "database space exceeded", outcome)
+                break
+        self.expect("the largest delete", OK, call(node, "DeleteRange", keys(b"t") + field(3, 1)))
+        cli(node, "limits", "--txn-ops", "128")
+
+    def everything(self) -> None:
+        """The other loads, while all nodes write checkpoints and the store is overwritten."""
+        leader = self.cluster.leader()
+        done = threading.Event()
+
+        def until_done(job: Callable[[], object]) -> None:
+            while not done.is_set() and all(node.is_running() for node in self.cluster.nodes):
+                job()
+
+        def others() -> None:
+            wrong = len(self.wrong)
+            try:
+                together(self.hung_followers, self.oversized_transactions)
+                self.largest_requests()
+            finally:
+                done.set()
+                # Under this load, a request may also be refused or time out.
+                del self.wrong[wrong:]
+
+        # The node with the connections has no room for the other clients.
+        with idle_connections(self.cluster.follower(), CONNECTIONS):
+            checkpoints = [partial(until_done, partial(cli, node, "snapshot")) for node in self.cluster.nodes]
+            together(others, partial(until_done, partial(self.overwrite, leader, 10)), *checkpoints)
+
+    def have_equal_states(self) -> bool:
+        hashes = [node.post("/v3/maintenance/hash", {}) for node in self.cluster.nodes]
+        return all(hashes) and len({(it["header"]["revision"], it["hash"]) for it in hashes}) == 1
+
+    def run(self, mb_per_second: int) -> None:
+        self.title = f"{self.heap_mib} MiB, {mb_per_second} MB/s"
+        self.speed = GP3._replace(mb_per_second=mb_per_second)
+        self.wrong.clear()
+        chosen = rows(self.heap_mib, mb_per_second)
+        for name in self.session.chosen(chosen):
+            self.apply(name, partial(chosen[name], self))
+        self.session.record(self.cluster, f"{self.title}: wrong responses", len(self.wrong), at_most=0)
+
+    def apply(self, name: str, load: Callable[[], None]) -> None:
+        begin = time.monotonic()
+        self.cluster.set_speed(self.speed)
+        try:
+            load()
+        except (RuntimeError, subprocess.CalledProcessError) as failure:
+            self.expect(name, OK, str(failure))
+        waited = seconds_until(lambda: self.ended() or self.have_equal_states(), 300)
+        self.session.record(self.cluster, f"{name}: seconds", time.monotonic() - begin)
+        self.session.record(self.cluster, f"{name}: nodes that ended", len(self.ended()), at_most=0)
+        self.session.record(self.cluster, f"{name}: unequal states", waited > 300, at_most=0)
+        self.cluster.set_speed(UNLIMITED)
+        for node in self.ended():
+            node.start()
+
+    def ended(self) -> list[Node]:
+        return [node for node in self.cluster.nodes if not node.is_running()]
+
+
+def rows(heap_mib: int, mb_per_second: int) -> dict[str, Callable[[FullCluster], None]]:
+    loads = (
+        *(FullCluster.catch_up, FullCluster.oversized_transactions, FullCluster.hung_followers),
+        *(FullCluster.many_connections, FullCluster.largest_requests, FullCluster.everything),
+    )
+    return {f"{heap_mib} MiB, {mb_per_second} MB/s: {load.__name__.replace('_', ' ')}": load for load in loads}
+
+
+def heap(session: Session) -> None:
+    """Stores that are 90% full: a catch-up, huge requests, hung followers and idle connections. No node may end."""
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+
+    def run(system: System, heap_mib: int) -> None:
+        if speeds := [speed for speed in (125, 10) if session.chosen(rows(heap_mib, speed))]:
+            with session.cluster(system) as cluster:
+                full = FullCluster(session, cluster, heap_mib)
+                full.fill()
+                for speed in speeds:
+                    full.run(speed)
+
+    for system in session.systems:
+        # One cluster has the CPU while the other waits for its volumes.
+        each((256, 512), partial(run, system))
