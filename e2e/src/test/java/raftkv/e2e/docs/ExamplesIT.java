@@ -277,7 +277,9 @@ final class ExamplesIT extends ExamplesFixture {
   void etcdctl() throws IOException {
     shell.install(EtcdPrograms.etcdctl());
     addresses.useSingleNode();
-    shell.start(startCommand(SINGLE_NODE)).awaitReady();
+    Block single = startCommand(SINGLE_NODE);
+    Job first = shell.start(single);
+    first.awaitReady();
     awaitNewestLevel();
 
     shell.replay(block("etcd#connecting"));
@@ -291,6 +293,8 @@ final class ExamplesIT extends ExamplesFixture {
 
     // The lowest free id is 2 here.
     addresses.addNodes(List.of(2));
+    first.stop();
+    shell.start(single.with("kv-server", "kv-server --join-required kv2:9001")).awaitReady();
     Block add = block("etcd#changing-members").with("kv4", "kv2").with("--id 4", "--id 2");
     shell.start(add).awaitReady();
     awaitVoters(1, 2);
