@@ -192,19 +192,7 @@ class SnapshotTest {
   /** A snapshot does not help if the state is too large; only deletes do (ADR 62). */
   @Test
   void acceptsOnlyDeletesWhenTheStateFillsTheHeap() {
-    FixedCluster cluster =
-        SnapshotFixture.formed(
-            219,
-            new SnapshotPolicy(
-                1_000,
-                1_000,
-                2_000,
-                1 << 30,
-                64_000,
-                8,
-                500_000_000,
-                100_000_000,
-                new SnapshotPolicy.Checkpoints(1_000, 2)));
+    FixedCluster cluster = SnapshotFixture.formed(219, SnapshotPolicy.DEFAULT.withinHeap(64_000));
     KvNode leader = cluster.leaderNow();
     Outcome<Written> full = Outcome.refused(Refusal.storeFull());
     Outcome<Written> outcome = Outcome.refused(Refusal.noLeader());

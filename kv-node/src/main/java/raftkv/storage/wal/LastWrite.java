@@ -30,9 +30,10 @@ final class LastWrite {
   /** Whether no crash explains the bytes at {@code offset}, where the chain of records ends. */
   static boolean isDamaged(SegmentImage segment, int offset) {
     RecordHeader record = segment.recordAt(offset);
-    return record == null || !segment.holds(record)
-        ? setBytes(segment, offset, offset + Layout.SECTOR) > MAX_STRAY_BYTES
-        : !isTorn(segment, record);
+    if (record == null || !segment.holds(record)) {
+      return setBytes(segment, offset, offset + Layout.SECTOR) > MAX_STRAY_BYTES;
+    }
+    return !isTorn(segment, record);
   }
 
   /** Whether the batch has a bad entry that a crash explains. It must end within the file. */

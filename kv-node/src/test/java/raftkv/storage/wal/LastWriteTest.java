@@ -74,10 +74,10 @@ final class LastWriteTest {
 
   @Test
   void everySetOfMissingSectorsIsATornTail() {
-    for (int missing = 1; missing < 1 << SECTORS; missing++) {
+    for (int missing = 1; missing < (1 << SECTORS); missing++) {
       byte[] file = written.contents(FILE);
       for (int sector = 0; sector < SECTORS; sector++) {
-        if ((missing >> sector & 1) == 1) {
+        if (((missing >> sector) & 1) == 1) {
           fill(file, sector, 0);
         }
       }
@@ -127,7 +127,7 @@ final class LastWriteTest {
 
   private byte[] flipped(int at) {
     byte[] file = written.contents(FILE);
-    file[at] ^= (byte) (1 << at % 8);
+    file[at] ^= (byte) (1 << (at % 8));
     return file;
   }
 
