@@ -323,7 +323,7 @@ final class FaultSchedule {
   /** Tears a sector during the node's next force, or damages that write once it is acknowledged. */
   private void harmLastWrite(SimNode node) {
     int run = node.starts();
-    boolean tears = draw(0, 2) == 0;
+    boolean tears = draw(0, 1) == 0;
     long delayNanos = tears ? 0 : draw(1, 10) * Timeline.MILLI;
     Runnable harm =
         () -> {

@@ -311,6 +311,13 @@ public final class BusyCluster {
     checker.damaged(new NodeId(node));
   }
 
+  /** Cuts the power of a node during its next fsync, which leaves a sector half written. */
+  void tearSector(int node) {
+    node(node).disk().faults().tearSector();
+    checker.damaged(new NodeId(node));
+    cutPower(node, 0);
+  }
+
   /** Flips a bit in the last write to the log of a node that has lost its power. */
   void damageLastWrite(int node) {
     new BitRot(node(node).disk(), random).flipLastWrite();

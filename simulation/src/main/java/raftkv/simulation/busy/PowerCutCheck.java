@@ -75,7 +75,8 @@ public final class PowerCutCheck {
 
   /**
    * All nodes lose their power just after an acknowledgement, and one finds that write damaged. No
-   * marker proves that it was forced, but the node must not drop it (safety rule 6.1).
+   * marker proves that it was forced, but the node must not drop it (safety rule 6.1). In every
+   * other round, that node finds a half-written sector of the next write instead.
    */
   public static @Nullable String ofAllWithADamagedLastWrite(long seed) {
     BusyCluster cluster = BusyCluster.atNewestLevel(seed);
@@ -84,9 +85,17 @@ public final class PowerCutCheck {
       if (!writes(cluster, cluster.leader())) {
         return "damaged last write: no write succeeds in round " + round;
       }
-      cluster.runFor(cluster.between(0, 3) * Timeline.MILLI);
-      IntStream.rangeClosed(1, NODES).forEach(id -> cluster.node(id).end(SimNode.End.POWER_CUT));
-      cluster.damageLastWrite(damaged);
+      if (round % 2 == 0) {
+        cluster.runFor(cluster.between(0, 3) * Timeline.MILLI);
+        cluster.node(damaged).end(SimNode.End.POWER_CUT);
+        cluster.damageLastWrite(damaged);
+      } else {
+        cluster.put(cluster.leader(), VALUE_BYTES, index -> {});
+        cluster.tearSector(damaged);
+      }
+      IntStream.rangeClosed(1, NODES)
+          .filter(id -> id != damaged)
+          .forEach(id -> cluster.node(id).end(SimNode.End.POWER_CUT));
       IntStream.rangeClosed(1, NODES).forEach(id -> cluster.node(id).start());
       if (!writes(cluster, damaged)) {
         return "damaged last write: node " + damaged + " does not serve again";
