@@ -29,8 +29,8 @@ public record Surroundings(
   /**
    * The options of this machine's node that a restore needs.
    *
-   * @param joins whether it has {@code join} or {@code join-required}
-   * @param hasPeers whether {@code peers} names another node
+   * @param joins whether it has {@code --join} or {@code --join-required}
+   * @param hasPeers whether {@code --peers} names another node
    */
   public record ConfiguredNode(int id, Path directory, boolean joins, boolean hasPeers) {}
 
