@@ -119,7 +119,7 @@ final class UsedIndexes {
             + (MAX_FIRST_INDEX + ": check the clock and " + RestoreRequest.INDEX_GAP));
     if (clock > 0 && first > clock && copy == null && root == null) {
       notes.accept(
-          ("warning: the first index is ahead of the clock until ")
+          "warning: the first index is ahead of the clock until "
               + Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(first) + 1)
               + ("; give another restore before then a larger " + RestoreRequest.INDEX_GAP));
     }
