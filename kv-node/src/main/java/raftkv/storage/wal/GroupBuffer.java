@@ -17,7 +17,12 @@ import raftkv.raft.LogEntry;
  */
 final class GroupBuffer {
   private static final int INITIAL_BYTES = 8 << 10;
-  private static final byte[] PADDING = new byte[Layout.SECTOR];
+  private static final byte[] ZEROS = new byte[Layout.SECTOR];
+
+  /**
+   * Ends the padding of a batch. A last sector with only its trailing zeros would look unwritten.
+   */
+  private static final byte PADDING = (byte) 0xFF;
 
   private final CRC32C entriesChecksum = new CRC32C();
   private ByteBuffer buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
@@ -69,11 +74,15 @@ final class GroupBuffer {
   }
 
   /**
-   * Completes the record: writes its header, and zeros up to the sector's end. Returns the header's
-   * checksum.
+   * Completes the record: writes its header, and padding up to the sector's end. Returns the
+   * header's checksum.
    */
   int endRecord(RecordHeader header) {
-    buffer.put(PADDING, 0, sizeWith(0) - buffer.position());
+    int end = buffer.position();
+    buffer.put(ZEROS, 0, sizeWith(0) - end);
+    if (entries > 0 && end < buffer.position()) {
+      buffer.put(buffer.position() - 1, PADDING);
+    }
     return header.encodeAt(buffer, recordStart);
   }
 

@@ -55,6 +55,27 @@ final class LastWriteTest {
     }
   }
 
+  /** A transaction without an else branch ends with four zeros. */
+  @Test
+  void aFlippedBitIsDamageThoughTheEntryHasOnlyZerosInItsLastSector() {
+    int headers = RecordHeader.SIZE_BYTES + EntryCodec.HEADER_BYTES;
+    byte[] body = new byte[Layout.SECTOR - headers + 4];
+    Arrays.fill(body, 0, body.length - 4, (byte) 'x');
+    LogEntry last =
+        new EntryCodec().encode(new LogPosition(2, 1), EntryKind.COMMAND, Bytes.wrap(body));
+    MemoryDisk disk = new MemoryDisk();
+    WalFixture node = new WalFixture(disk, WalFixture.MEDIUM);
+    node.appendAndRun(write(1, term(1), List.of(FIRST), 0));
+    node.appendAndRun(write(2, term(1), List.of(last), 0));
+    byte[] file = disk.contents(FILE);
+    file[BATCH + headers] ^= 1;
+    MemoryDisk damaged = disk.afterPowerCut(PowerCutOutcome.none());
+    damaged.damage(FILE, file);
+
+    assertThatThrownBy(() -> new WalFixture(damaged, WalFixture.MEDIUM))
+        .hasMessageContaining("corrupt data, not a torn write");
+  }
+
   @Test
   void aFlippedBitInTheHeaderLosesTheHardState() {
     for (int at = BATCH; at < ENTRIES; at++) {
