@@ -9,6 +9,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
+import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
@@ -152,6 +153,21 @@ final class CheckpointPauseTest extends ValueCluster {
 
     pass(400);
     assertThat(leaderId()).isNotEqualTo(leader.id);
+  }
+
+  @Test
+  void aCaptureThatNobodyConfirmsHoldsApplyOnlyBriefly() {
+    startFilled();
+    network.loses = (from, message) -> message instanceof PeerMessage.Digest;
+    write(new Put(null, key("unconfirmed"), KvValue.text("")));
+    pass(10);
+    third.snapshot(60_000);
+    overwrite();
+    assertThat(third.machine.appliedIndex()).isLessThan(leader.machine.appliedIndex());
+
+    pass(400);
+
+    assertThat(third.machine.appliedIndex()).isEqualTo(leader.machine.appliedIndex());
   }
 
   @Test

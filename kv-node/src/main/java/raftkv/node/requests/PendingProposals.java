@@ -67,7 +67,8 @@ final class PendingProposals {
       if (!queue.isEmpty() && queue.getFirst().index == committed.index()) {
         WriteCall call = queue.removeFirst().call;
         if (call != null) {
-          decided.add(new Decided(call, ofTerm.term() == committed.term()));
+          boolean same = ofTerm.term() == committed.term();
+          decided.add(new Decided(call, same));
         }
       }
       Check.that(

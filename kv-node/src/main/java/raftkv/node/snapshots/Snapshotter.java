@@ -230,6 +230,7 @@ public final class Snapshotter {
       maybeCapture();
     }
     maybeSave();
+    maybeGiveUp();
     pinned.checkPause();
     if (saving != null
         && (heapPressure() > PinnedHeap.HURRY
@@ -290,10 +291,17 @@ public final class Snapshotter {
     context.deadlines.at(context.now() + policy().confirmNanos(), this::maybeGiveUp);
   }
 
-  /** The timer must not refer to the capture: it would keep a replaced index on the heap. */
+  /**
+   * The timer must not refer to the capture: it would keep a replaced index on the heap. Apply
+   * waits only briefly for a confirmation, because peers have forgotten the hashes of a node that
+   * is far behind.
+   */
   private void maybeGiveUp() {
-    if (unconfirmed != null
-        && context.now() - unconfirmed.sinceNanos() >= policy().confirmNanos()) {
+    long timeoutNanos =
+        context.state.awaitsCheckpoint()
+            ? Math.min(policy().confirmNanos(), context.raft.longestTimeoutNanos())
+            : policy().confirmNanos();
+    if (unconfirmed != null && context.now() - unconfirmed.sinceNanos() >= timeoutNanos) {
       dropCapture();
       notBeforeNanos = context.now() + policy().retryNanos();
       wanted = true;
