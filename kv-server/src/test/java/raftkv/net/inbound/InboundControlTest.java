@@ -48,8 +48,10 @@ class InboundControlTest {
   @Test
   void headerTablesAreChargedAsCallsFillThemUntilTheConnectionCloses() {
     assertThat(control.headerTableBytes()).isZero();
-    open(first, CallKind.LONG_LIVED, 20);
-    open(second, CallKind.LONG_LIVED, 2);
+    for (int call = 0; call < 100; call++) {
+      first.end(first.open(CallKind.SHORT));
+    }
+    open(second, CallKind.LONG_LIVED, 8);
     assertThat(control.headerTableBytes()).isEqualTo((16 + 2) << 10);
 
     first.disconnect();
