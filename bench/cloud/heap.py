@@ -65,7 +65,9 @@ def call(node: Node, method: str, request: bytes, timeout: str = "60S") -> str:
     body = b"\0" + len(request).to_bytes(4, "big") + request
     url = f"http://127.0.0.1:2379/etcdserverpb.KV/{method}"
     headers = subprocess.run([*words, url], input=body, stdout=subprocess.PIPE, check=False).stdout.decode()
-    return OK if "grpc-status: 0\r" in headers else "".join(re.findall("grpc-message: (.*)\r", headers)) or "no response"
+    return (
+        OK if "grpc-status: 0\r" in headers else "".join(re.findall("grpc-message: (.*)\r", headers)) or "no response"
+    )
 
 
 def output_of(node: Node, command: list[str], text: str) -> str:
@@ -197,7 +199,9 @@ class FullCluster:
         cli(node, "limits", "--txn-ops", "65536")
         created, count = 0, 65_536
         while created < 131_072 and count > 128:
-            puts = b"".join(then(2, put(b"t%x" % number, 0)) for number in range(created, min(131_072, created + count)))
+            puts = b"".join(
+                then(2, put(b"t%x" % number, 0)) for number in range(created, min(131_072, created + count))
+            )
             outcome = call(node, "Txn", puts)
             if TOO_MANY_OPERATIONS in outcome:
                 count = count * 7 // 8
