@@ -145,7 +145,7 @@ class FullCluster:
         node = self.cluster.leader()
         self.expect("kv-cli txn", "the limit is 128", cli(node, "txn", text="get a\n" * 500_000))
         self.expect("etcd's Txn", TOO_MANY_OPERATIONS, call(node, "Txn", then(1, field(1, b"a")) * 590_000))
-        self.expect("JSON", TOO_MANY_OPERATIONS, post(node, "/v3/kv/txn", {"success": [{}] * 1_000_000}))
+        self.expect("JSON", TOO_MANY_OPERATIONS, post(node, "/v3/kv/txn", {"success": [dict[str, str]()] * 1_000_000}))
         unknown_fields = b"".join(field(number, 0) for number in range(100, 800_000))
         self.expect("unknown fields", OK, call(node, "Range", field(1, b"a") + unknown_fields))
 
