@@ -80,7 +80,7 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
     ReferenceModel reference = new ReferenceModel(violations, eventCounts, leases);
     this.committed =
         new CommittedLog(violations, logs, configurations, exactlyOnce, corrupted, reference);
-    this.elections = new ElectionChecker(violations, logs, committed);
+    this.elections = new ElectionChecker(violations, logs, committed, eventCounts);
     this.ballots = new VoteChecker(violations, logs);
     this.readRounds = new ReadRounds(violations, logs, committed);
     this.deposition = new LeaderContactChecker(violations, logs);
@@ -206,7 +206,6 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
 
   /** Adds the checkers' counts to the event counts; called once, at the end. */
   public void report() {
-    eventCounts.count(EventCounts.Kind.LEADER_CHANGE, elections.leaderChanges());
     List<ObservedConfiguration> chain = chain();
     for (int i = 1; i < chain.size(); i++) {
       eventCounts.count(chain.get(i).changeFrom(chain.get(i - 1)));

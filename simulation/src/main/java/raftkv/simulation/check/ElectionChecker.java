@@ -6,6 +6,7 @@ import raftkv.raft.Envelope;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
 import raftkv.raft.Write;
+import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.findings.Violations;
 
 /**
@@ -18,6 +19,7 @@ final class ElectionChecker {
   private final Violations violations;
   private final NodeLogs logs;
   private final CommittedLog committed;
+  private final EventCounts counts;
 
   /** By term: the leader's number, 0 if none is known. */
   private final LongList leaders = new LongList();
@@ -26,17 +28,13 @@ final class ElectionChecker {
   private final Set<NodeId> ledSinceStart = new HashSet<>();
 
   private long lastLeader;
-  private long leaderChanges;
 
-  ElectionChecker(Violations violations, NodeLogs logs, CommittedLog committed) {
+  ElectionChecker(
+      Violations violations, NodeLogs logs, CommittedLog committed, EventCounts counts) {
+    this.counts = counts;
     this.violations = violations;
     this.logs = logs;
     this.committed = committed;
-  }
-
-  /** How often the leader changed. */
-  long leaderChanges() {
-    return leaderChanges;
   }
 
   /** Number of the node that began to lead last, 0 if none has yet. */
@@ -63,7 +61,7 @@ final class ElectionChecker {
     long before = leaders.at((int) term);
     if (before == 0) {
       leaders.set((int) term, node.value());
-      leaderChanges += lastLeader != node.value() ? 1 : 0;
+      counts.count(EventCounts.Kind.LEADER_CHANGE, lastLeader != node.value() ? 1 : 0);
       lastLeader = node.value();
       committed.checkHeldBy(node, logs.of(node).written, term);
     } else if (before != node.value()) {

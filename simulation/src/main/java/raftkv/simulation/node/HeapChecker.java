@@ -60,8 +60,12 @@ final class HeapChecker {
     }
   }
 
+  boolean hasPausedApply() {
+    return leaderChanges >= 0;
+  }
+
   void onSaved() {
-    if (leaderChanges >= 0 && counts.of(Kind.LEADER_CHANGE) > leaderChanges) {
+    if (hasPausedApply() && counts.of(Kind.LEADER_CHANGE) > leaderChanges) {
       counts.count(Kind.ELECTION_IN_CHECKPOINT_PAUSE);
     }
     leaderChanges = -1;

@@ -12,11 +12,14 @@ import raftkv.ports.StateImage;
 import raftkv.ports.StoredValue;
 import raftkv.raft.Bytes;
 import raftkv.simulation.time.ProcessLifetime;
+import raftkv.simulation.time.Timeline;
 import raftkv.storage.DataDirectory;
 
 /** Reports calls to the production snapshot store, and delivers results at its worker's clock. */
 final class ObservedSnapshotStore implements SnapshotStore {
   private static final String SUFFIX = ".snap";
+  private static final int LONG_PAUSE_EVERY = 5;
+  private static final long LONG_PAUSE_NANOS = 1_500 * Timeline.MILLI;
 
   private final SnapshotStore store;
   private final NodeEnvironment environment;
@@ -72,9 +75,24 @@ final class ObservedSnapshotStore implements SnapshotStore {
                   if (saved instanceof Saved.Durable durable) {
                     reportDurable(durable.file(), false);
                   }
-                  heap.onSaved();
-                  done.accept(saved);
+                  reportSaved(capture, () -> done.accept(saved));
                 }));
+  }
+
+  /**
+   * A tiny checkpoint ends at once. Some that have paused apply are drawn out beyond an election.
+   */
+  private void reportSaved(StateCapture capture, Runnable done) {
+    Runnable end =
+        () -> {
+          heap.onSaved();
+          done.run();
+        };
+    if (heap.hasPausedApply() && capture.index() % LONG_PAUSE_EVERY == 0) {
+      environment.timeline().after(LONG_PAUSE_NANOS, () -> report(end));
+    } else {
+      end.run();
+    }
   }
 
   @Override
