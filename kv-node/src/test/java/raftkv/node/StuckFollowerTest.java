@@ -4,16 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static raftkv.node.VirtualTime.MILLI;
 
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.boot.Platform.Job;
+import raftkv.errors.Outcome;
+import raftkv.errors.Refusal;
+import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.Requests.Contact;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
 import raftkv.raft.RaftMessage;
+import raftkv.state.model.GrantLease;
 
 /** A follower that hears its leader keeps its clients only while it makes progress (ADR 118). */
 final class StuckFollowerTest extends ValueCluster {
@@ -67,10 +72,35 @@ final class StuckFollowerTest extends ValueCluster {
     }
 
     assertThat(secondsWithContact()).isBetween(34, 36);
+    assertThat(contact).as("clients do not retry as at a starting node").isEqualTo(Contact.LOST);
 
     network.loses = (from, message) -> false;
     pass(2_000);
     assertThat(contact).isEqualTo(Contact.PRESENT);
+  }
+
+  /** Not every client asks to be turned away, so the lease of a lock's waiter has to expire. */
+  @Test
+  void aFollowerWithoutProgressRenewsNoLeaseUntilItAppliesAgain() {
+    start("a");
+    write(new GrantLease(null, 7, 600_000));
+    pass(1_000);
+    withholdEntries();
+    pass(25_000);
+    assertThat(renewThroughThird()).isNull();
+
+    pass(6_000);
+    assertThat(renewThroughThird()).isEqualTo(Refusal.notReady("reads time out"));
+
+    network.loses = (from, message) -> false;
+    pass(2_000);
+    assertThat(renewThroughThird()).isNull();
+  }
+
+  private @Nullable Refusal renewThroughThird() {
+    Answer<Outcome<LeaseRequest.LeaseTime>> answer = new Answer<>();
+    third.requests().lease(new LeaseRequest(7, true, deadline()), answer);
+    return await(answer).refusal();
   }
 
   @Test

@@ -16,6 +16,7 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.requests.ReadRouter;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.NodeState;
 import raftkv.node.turn.PendingRequests;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.LeaseBook;
@@ -82,12 +83,16 @@ public final class LeaseRouter {
   private void route(LeaseCall call) {
     stopWaiting(call);
     Refusal closed = context.state.refusal();
+    Refusal stuck = call.request.renew() ? context.state.refusal(NodeState.Use.RENEW) : null;
     if (closed != null) {
       refuse(call, closed);
     } else if (context.now() >= call.request.deadlineNanos()) {
       refuse(call, context.lateRefusal());
     } else if (clock != null && clock.isRunning()) {
       serve(call, clock);
+    } else if (stuck != null) {
+      // A lock's waiter would keep its place, and never learn that it is first (ADR 118).
+      refuse(call, stuck);
     } else {
       forwarder.add(call);
       call.isWaiting = true;

@@ -117,7 +117,10 @@ public final class Readiness {
   /** Called once a turn. */
   public void check() {
     checkPort();
-    contact.check(hasServed);
+    boolean isStuck = progress.isStuck() && voters.anyBut(context.self(), context.now());
+    context.state.setStuck(isStuck);
+    // Clients would retry indefinitely at a node that claims to be starting.
+    contact.check(hasServed || isStuck);
   }
 
   private void checkPort() {

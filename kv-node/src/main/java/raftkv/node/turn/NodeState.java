@@ -5,6 +5,7 @@ import static raftkv.node.turn.NodeState.Use.HASH;
 import static raftkv.node.turn.NodeState.Use.LEAD;
 import static raftkv.node.turn.NodeState.Use.MEMBERS;
 import static raftkv.node.turn.NodeState.Use.READ;
+import static raftkv.node.turn.NodeState.Use.RENEW;
 import static raftkv.node.turn.NodeState.Use.SERVE;
 import static raftkv.node.turn.NodeState.Use.STATUS;
 import static raftkv.node.turn.NodeState.Use.STORE;
@@ -63,6 +64,8 @@ public final class NodeState {
     READ,
     /** Completing a request about members before its deadline. */
     MEMBERS,
+    /** Passing its clients' renewals of leases on to the leader. */
+    RENEW,
     /** Returning a state hash. */
     HASH
   }
@@ -95,6 +98,7 @@ public final class NodeState {
   private CheckpointWait checkpointWait = CheckpointWait.NONE;
   private boolean loadsState;
   private boolean applyStalls;
+  private boolean stuck;
   private boolean diskHangs;
   private @Nullable Shortage shortage;
   private boolean draining;
@@ -123,6 +127,7 @@ public final class NodeState {
     row(() -> awaitsReadIndex ? PARTIAL : null, SERVE, HASH);
     row(when(() -> loadsState, Kind.RECOVERING), LEAD);
     row(when(() -> checkpointWait == CheckpointWait.AVOIDS_LEADING, Kind.CHECKPOINT_WAIT), LEAD);
+    row(when(() -> stuck, Kind.READS_TIME_OUT), RENEW);
     row(when(() -> diskHangs, Kind.DISK_HANGS), LEAD);
     row(() -> shortage == null ? null : Condition.of(shortage), LEAD, STORE);
   }
@@ -361,6 +366,11 @@ public final class NodeState {
   /** The clock of leases. It stops while the process or apply is paused, as renewals do. */
   public long leaseNanos() {
     return context.awakeNanos() - applyPauses.totalNanos();
+  }
+
+  /** Sets whether this node has long made no progress, although another voter is ready. */
+  public void setStuck(boolean isStuck) {
+    stuck = isStuck;
   }
 
   // Disk and stop.
