@@ -84,7 +84,11 @@ class TimeoutTest {
       fixture.call("put", "k" + i, "v");
     }
     // After the first pause, the second one no longer fits into the timeout, and ends the call.
-    fixture.cluster().node(1).next(retryAfter(1_000), Treatment.answer(), retryAfter(19_200));
+    // The first page is read twice, the second time at its index.
+    fixture
+        .cluster()
+        .node(1)
+        .next(retryAfter(1_000), Treatment.answer(), Treatment.answer(), retryAfter(19_200));
 
     Call list = fixture.callAt(1, "list", "--page-size", "2", "--timeout", "20s");
 

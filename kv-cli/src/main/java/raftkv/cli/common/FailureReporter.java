@@ -92,7 +92,7 @@ public final class FailureReporter {
     return ("the history starts at index "
             + failure.oldestIndex()
             + ", after the state being read;")
-        + " repeat the command without --at. If it fails again, write the output to a file, use a"
+        + " repeat the command, and drop any --at. If it fails again, write the output to a file, use a"
         + " longer prefix, or keep more history with 'kv-cli limits'";
   }
 
