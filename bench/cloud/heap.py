@@ -9,6 +9,7 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Generator
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 from cluster import Cluster, Node, System, each, seconds_until, together
@@ -19,11 +20,14 @@ VALUE_BYTES = 500
 # With its key, as the key index counts it.
 ENTRY_BYTES = 632
 FULL = 0.9
+BULK_KEYS = 1000
 CONNECTIONS = 12_000
 MIB = 1 << 20
 HTTP2_GREETING = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
 # This process may not have the descriptors for two.
 ONE_CROWD = threading.Lock()
+# Only the main thread sees an interrupt. The others end with their present load.
+ABORTED = threading.Event()
 OK, TOO_MANY_OPERATIONS = "", "too many operations"
 
 
@@ -116,14 +120,28 @@ class FullCluster:
             self.wrong.append(what)
             print(f"{self.title}: {what}: expected '{expected}', but got '{outcome[:300]}'", flush=True)
 
-    def overwrite(self, node: Node, seconds: float = 300) -> None:
-        node.load("fill", seconds, size=VALUE_BYTES, keys=self.keys, in_flight=1000)
+    def overwrite(self, times: int) -> None:
+        """Writes the keys that load.c uses, in its scattered order, but in bulk."""
+        leader = self.cluster.leader()
+        cli(leader, "limits", "--txn-ops", str(BULK_KEYS))
+        names = [b"k%d/%012d" % (VALUE_BYTES, number * 2654435761 % self.keys) for number in range(self.keys)]
+        puts = [then(2, put(name, VALUE_BYTES)) for name in names]
+        bulks = [b"".join(puts[first : first + BULK_KEYS]) for first in range(0, self.keys, BULK_KEYS)]
+
+        def write(half: int) -> None:
+            for bulk in bulks[half::2] * times:
+                # A leader holds writes during its checkpoint, or hands over.
+                if not any(call(leader, "Txn", bulk) == OK for _ in range(5)):
+                    raise RuntimeError("a bulk write fails")
+
+        each(range(2), write)
+        cli(leader, "limits", "--txn-ops", "128")
 
     def fill(self) -> None:
         self.cluster.set_speed(UNLIMITED)
         self.cluster.start()
+        self.overwrite(1)
         leader = self.cluster.leader()
-        self.overwrite(leader)
         for number in range(22):
             self.expect("the largest value", OK, call(leader, "Put", put(b"large%d" % number, 3 * MIB // 2)))
         usage = json.loads(cli(leader, "limits", "-o", "json"))["usage"]
@@ -131,15 +149,17 @@ class FullCluster:
         self.session.record(self.cluster, f"{self.title}: points below 90% full", max(0, 90 - percent), at_most=1)
 
     def catch_up(self) -> None:
-        """A follower's checkpoint falls due while it applies what it has missed."""
+        """A follower writes a checkpoint while it applies the overwrites that it has missed."""
         follower = self.cluster.follower()
         self.cluster.set_speed(UNLIMITED)
         each(self.cluster.nodes, lambda node: cli(node, "snapshot"))
         follower.stop()
-        for _ in range(4):
-            self.overwrite(self.cluster.leader())
+        self.overwrite(2)
         self.cluster.set_speed(self.speed)
         follower.start()
+        # It would fall due by itself only after three times as many writes.
+        seconds_until(lambda: follower.metrics() or not follower.is_running(), 120)
+        cli(follower, "snapshot")
 
     def oversized_transactions(self) -> None:
         node = self.cluster.leader()
@@ -234,8 +254,9 @@ class FullCluster:
 
         # The node with the connections has no room for the other clients.
         with idle_connections(self.cluster.follower(), CONNECTIONS):
+            puts = partial(leader.load, "fill", 10, size=VALUE_BYTES, keys=self.keys, in_flight=1000)
             checkpoints = [partial(until_done, partial(cli, node, "snapshot")) for node in self.cluster.nodes]
-            together(others, partial(until_done, partial(self.overwrite, leader, 10)), *checkpoints)
+            together(others, partial(until_done, puts), *checkpoints)
 
     def have_equal_states(self) -> bool:
         hashes = [node.post("/v3/maintenance/hash", {}) for node in self.cluster.nodes]
@@ -247,7 +268,8 @@ class FullCluster:
         self.wrong.clear()
         chosen = rows(self.heap_mib, mb_per_second)
         for name in self.session.chosen(chosen):
-            self.apply(name, partial(chosen[name], self))
+            if not ABORTED.is_set():
+                self.apply(name, partial(chosen[name], self))
         self.session.record(self.cluster, f"{self.title}: wrong responses", len(self.wrong), at_most=0)
 
     def apply(self, name: str, load: Callable[[], None]) -> None:
@@ -262,8 +284,9 @@ class FullCluster:
         self.session.record(self.cluster, f"{name}: nodes that ended", len(self.ended()), at_most=0)
         self.session.record(self.cluster, f"{name}: unequal states", waited > 300, at_most=0)
         self.cluster.set_speed(UNLIMITED)
-        for node in self.ended():
+        for node in [] if ABORTED.is_set() else self.ended():
             node.start()
+        seconds_until(lambda: self.ended() or self.have_equal_states(), 120)
 
     def ended(self) -> list[Node]:
         return [node for node in self.cluster.nodes if not node.is_running()]
@@ -292,4 +315,9 @@ def heap(session: Session) -> None:
 
     for system in session.systems:
         # One cluster has the CPU while the other waits for its volumes.
-        each((256, 512), partial(run, system))
+        with ThreadPoolExecutor(2) as pool:
+            try:
+                list(pool.map(partial(run, system), (256, 512)))
+            except BaseException:
+                ABORTED.set()
+                raise
