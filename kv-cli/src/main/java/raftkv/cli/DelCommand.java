@@ -57,7 +57,7 @@ final class DelCommand implements Subcommand {
   @Option(
       names = "--prefix",
       paramLabel = "PREFIX",
-      description = "Delete all keys with this prefix; '' for every key.")
+      description = "Delete all keys with this prefix; '' with --yes for every key.")
   private @Nullable String prefix;
 
   @Option(names = "--yes", description = "Do not ask for confirmation before deleting a prefix.")
@@ -107,6 +107,10 @@ final class DelCommand implements Subcommand {
       throws IOException {
     ResultPrinter printer = new ResultPrinter(shared);
     KeyRange range = KeyRange.prefix(begin);
+    if (!yes && begin.isEmpty()) {
+      // In a script, this is usually a variable that is not set.
+      shared.terminal().requirePerson("del --prefix ''", "--yes to delete every key");
+    }
     if (!yes && shared.terminal().needsConfirmation()) {
       long count = shared.client().count(range, ReadMode.LINEARIZABLE).count();
       if (count > 0 && !shared.terminal().confirm(question(begin, count))) {

@@ -241,7 +241,8 @@ class DataCommandsTest {
     assertThat(fixture.call("cas", "k", "2", "--if-value", "1").code()).isZero();
     Call wrong = fixture.call("cas", "k", "3", "--if-value", "1");
     assertThat(wrong.code()).isEqualTo(1);
-    assertThat(wrong.err()).contains("the current value is '2'");
+    assertThat(wrong.err())
+        .matches("kv-cli: not stored, condition not met: the key has mod index \\d+\n");
     long index = stored("k").getModIndex();
     assertThat(fixture.call("cas", "k", "4", "--if-index", Long.toString(index)).code()).isZero();
     assertThat(stored("k").getValue()).isEqualTo("4");

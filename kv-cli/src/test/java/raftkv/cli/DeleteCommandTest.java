@@ -57,6 +57,17 @@ class DeleteCommandTest {
   }
 
   @Test
+  void aScriptDeletesEveryKeyOnlyWithYes() {
+    fixture.call("put", "a", "v");
+
+    Call refused = fixture.call("del", "--prefix", "");
+
+    assertThat(refused.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(refused.err()).contains("add --yes");
+    assertThat(fixture.call("del", "--prefix", "", "--yes").out()).startsWith("1 keys deleted");
+  }
+
+  @Test
   void delRemovesAPrefixInStepsIfTheKeysAreTooManyForOne(@TempDir Path directory)
       throws IOException {
     fixture.call("load", CallFixture.entries(directory, 5_200).toString());
@@ -83,7 +94,9 @@ class DeleteCommandTest {
 
     assertThat(fixture.call("del", "k", "--if-index", "99"))
         .satisfies(call -> assertThat(call.code()).isEqualTo(1))
-        .satisfies(call -> assertThat(call.err()).contains("condition not met").contains("'v'"));
+        .satisfies(
+            call ->
+                assertThat(call.err()).endsWith("condition not met: the key has mod index 1\n"));
     assertThat(fixture.call("del", "k", "--if-index", "1").out()).contains("k deleted at index");
     Call again = fixture.call("del", "k");
     assertThat(again.code()).isEqualTo(1);

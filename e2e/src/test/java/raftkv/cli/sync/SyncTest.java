@@ -43,7 +43,8 @@ import raftkv.testing.KvCluster;
 /** The commands sync and export --format, on a real node. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SyncTest {
-  private static final String SYNC = "sync app/ --from - --format env";
+  private static final String UNCONFIRMED = "sync app/ --from - --format env";
+  private static final String SYNC = UNCONFIRMED + " --yes";
   private static final Map<String, String> BEFORE = Map.of("a", "1", "b", "2");
   private static KvCluster cluster;
 
@@ -81,12 +82,23 @@ class SyncTest {
   }
 
   @Test
+  void aScriptMustConfirm() {
+    Call refused = call(UNCONFIRMED, "c=3");
+
+    assertThat(refused.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(refused.err()).contains("add --yes");
+    assertThat(refused.out()).isEmpty();
+    assertThat(stored()).isEqualTo(BEFORE);
+    assertThat(run(UNCONFIRMED + " --dry-run", "c=3").out()).contains("create\tapp/c");
+  }
+
+  @Test
   void badInputWritesNothing() {
     assertThat(call(SYNC, "a=5\nb").code()).isEqualTo(ExitCode.USAGE);
     assertThat(call(SYNC, "").code()).isEqualTo(ExitCode.USAGE);
     assertThat(call(SYNC, "a=" + "x".repeat((3 << 19) + 1)).err()).contains("line 1 of stdin");
     assertThat(call(SYNC.replace("app/", "app"), "a=5").err()).contains("ends in /");
-    assertThat(call("shell", SYNC + " --yes\na=5\n\nb=2\n").err()).contains("name a file");
+    assertThat(call("shell", SYNC + "\na=5\n\nb=2\n").err()).contains("name a file");
     assertThat(call(SYNC.replace("env", "consul"), "[]").err()).contains("add --strip-prefix");
     assertThat(stored()).isEqualTo(BEFORE);
   }
@@ -96,7 +108,7 @@ class SyncTest {
     run("put app/held x --ttl 1h", "");
 
     run(SYNC, "a=1");
-    run("sync copy/ --from -", run("export app/", "").out());
+    run("sync copy/ --yes --from -", run("export app/", "").out());
 
     assertThat(stored()).containsOnlyKeys("a", "held");
     assertThat(stored(cluster, "copy/")).containsOnlyKeys("a");
@@ -105,14 +117,13 @@ class SyncTest {
     assertThat(stored()).isEqualTo(Map.of("held", "y"));
   }
 
-  @ParameterizedTest
-  @CsvSource({"'', 1, {b=2}", "' --yes', 0, {a=1}"})
-  void twoSyncsThatOnlyDeleteLeaveOneSource(String option, int code, String result) {
+  @Test
+  void twoSyncsThatOnlyDeleteLeaveOneSource() {
     AtomicInteger plans = new AtomicInteger();
     Call late =
         call(
             cluster,
-            SYNC + option,
+            SYNC,
             "a=1",
             () -> {
               if (plans.incrementAndGet() == 1) {
@@ -120,9 +131,9 @@ class SyncTest {
               }
             });
 
-    assertThat(late.code()).isEqualTo(code);
+    assertThat(late.code()).isZero();
     assertThat(late.out()).contains("conflict\tapp/\n");
-    assertThat(stored()).hasToString(result);
+    assertThat(stored()).isEqualTo(Map.of("a", "1"));
   }
 
   @Test
@@ -130,7 +141,7 @@ class SyncTest {
     AtomicInteger plans = new AtomicInteger();
     Runnable writer = () -> cluster.client().put("app/b", "v" + plans.incrementAndGet());
 
-    assertThat(call(cluster, SYNC + " --yes", "a=5", writer).code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(call(cluster, SYNC, "a=5", writer).code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "v" + SyncCommand.MAX_PLANS));
     assertThat(call(cluster, SYNC + " --keep", "a=5", writer).code()).isZero();
     assertThat(stored()).containsEntry("a", "5").containsKey("b");
@@ -184,7 +195,7 @@ class SyncTest {
       cluster.client().txn(new Txn(List.of(), puts, List.of()));
       String option = format.equals("export") ? "" : " --format " + format;
 
-      run("sync app/ --from -" + option, run("export from/" + option, "").out());
+      run("sync app/ --yes --from -" + option, run("export from/" + option, "").out());
 
       assertThat(stored()).hasSize(60).isEqualTo(stored(cluster, "from/"));
     }
@@ -250,7 +261,7 @@ class SyncTest {
                     sources.get(n % sources.size()).entrySet().stream()
                         .map(Object::toString)
                         .collect(Collectors.joining("\n"));
-                Call sync = call(three, SYNC + " --yes", file, () -> {});
+                Call sync = call(three, SYNC, file, () -> {});
                 assertThat(sync.code()).as(sync.err()).isIn(ExitCode.DONE, ExitCode.NOT_MET);
               }
             };

@@ -49,7 +49,7 @@ final class SyncIT extends ExamplesFixture {
   void composeAndShAgreeOnEnvFiles() throws IOException {
     install("compose/bin/docker-compose");
     Files.writeString(directory.resolve("app.env"), ENV);
-    shell.run("kv-cli sync in/ --from app.env");
+    shell.run("kv-cli sync in/ --yes --from app.env");
     assertThat(stored("in/")).hasSize(6).isEqualTo(readByCompose());
 
     Map<String, String> values = awkwardValues();
@@ -82,7 +82,7 @@ final class SyncIT extends ExamplesFixture {
         """);
 
     for (String store : List.of("consul", "etcd")) {
-      String sync = "kv-cli sync " + store + "/ --from " + store + ".json";
+      String sync = "kv-cli sync " + store + "/ --yes --from " + store + ".json";
       assertThat(shell.run("! " + sync + " 2>&1")).contains("--format " + store);
       shell.run(sync + " --strip-prefix web/ --format " + store);
       assertThat(stored(store + "/")).containsOnlyKeys("db/key", "empty");
@@ -93,7 +93,9 @@ final class SyncIT extends ExamplesFixture {
       String get = "ETCDCTL_ENDPOINTS=etcd1:2379 etcdctl get --prefix web/ -w json " + part;
       assertThat(
               shell.run(
-                  "! " + get + " | kv-cli sync etcd/ --from - --format etcd --strip-prefix= 2>&1"))
+                  "! "
+                      + get
+                      + " | kv-cli sync etcd/ --yes --from - --format etcd --strip-prefix= 2>&1"))
           .contains("export without");
     }
   }

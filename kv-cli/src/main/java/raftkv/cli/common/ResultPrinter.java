@@ -181,10 +181,8 @@ public final class ResultPrinter {
     return lease == 0 ? json : json.with("lease_id", Long.toString(lease));
   }
 
-  /** Describes the current entry in a sentence. */
+  /** Describes the current entry for stderr, which often goes to a log, so without its value. */
   public static String shown(@Nullable KvEntry entry) {
-    return entry == null
-        ? "the key does not exist"
-        : "the current value is '" + entry.value().toText() + "', mod index " + entry.modIndex();
+    return entry == null ? "the key does not exist" : "the key has mod index " + entry.modIndex();
   }
 }

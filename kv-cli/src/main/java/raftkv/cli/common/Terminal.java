@@ -56,6 +56,17 @@ public record Terminal(
     return isInTerminal();
   }
 
+  /**
+   * Refuses a command that must not run unconfirmed, if there is nobody to ask.
+   *
+   * @param remedy the options that replace the answer
+   */
+  public void requirePerson(String command, String remedy) {
+    if (!needsConfirmation()) {
+      throw new UsageError(command + " has no terminal to ask for confirmation: add " + remedy);
+    }
+  }
+
   private boolean isInTerminal() {
     return environment.getOrDefault("KV_STDIN_TTY", "").equals("1");
   }

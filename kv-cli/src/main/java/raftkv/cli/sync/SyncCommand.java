@@ -72,6 +72,9 @@ public final class SyncCommand implements Subcommand {
               + "/'");
     }
     flags.checkSource(from.name(), shared.terminal());
+    if (!flags.isConfirmed() && !flags.isDryRun()) {
+      shared.terminal().requirePerson("sync", "--yes, or --dry-run to see the changes");
+    }
     Source source = from.read(shared.terminal().in(), prefix, entryLimits(shared), shared::note);
     try {
       for (int plans = 1; ; plans++) {
