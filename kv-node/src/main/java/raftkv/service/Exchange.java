@@ -10,6 +10,7 @@ import raftkv.ports.MemoryPlan;
 import raftkv.raft.Bytes;
 import raftkv.service.activity.Activity;
 import raftkv.service.activity.Measurement;
+import raftkv.service.auth.AuditedWrite;
 import raftkv.service.auth.Permit;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.Rejection;
@@ -34,6 +35,9 @@ final class Exchange<A> extends Measurement {
 
   /** The identity of a write that has one. */
   private @Nullable RequestIdentity identity;
+
+  /** Set once a write that can change an audited prefix is proposed, or found to be a retry. */
+  @Nullable AuditedWrite audit;
 
   Exchange(Responder<A> responder, OutboundBudget.Limits limits, Activity activity) {
     this.responder = responder;

@@ -64,6 +64,9 @@ record PendingWrite<A>(
       exchange.refuse(refusal);
       return;
     }
+    if (exchange.responder.credentials().auditsWrites()) {
+      exchange.audit = exchange.responder.credentials().auditOf(decode());
+    }
     // Only the node knows whether its state may be read. It does not get time to wait for that.
     scheduler.requests.read(
         new ReadRequest(new ReadRequest.Stale(0, 0), scheduler.requests.nowNanos()),
@@ -86,6 +89,9 @@ record PendingWrite<A>(
   /** Called once, just before the write is proposed. */
   Consumer<Outcome<Written>> outcomeHandler(KvCommand command) {
     exchange.touch(Cost.keysOf(command, machine));
+    if (exchange.responder.credentials().auditsWrites()) {
+      exchange.audit = exchange.responder.credentials().auditOf(command);
+    }
     Consumer<Outcome<Written>> handler =
         ticket == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;
     if (!(command instanceof Txn) || !machine.isAuthEnabled()) {
@@ -99,10 +105,14 @@ record PendingWrite<A>(
 
   void onOutcome(Outcome<Written> outcome) {
     Refusal refusal = outcome.refusal();
-    exchange.run(
-        refusal == null
-            ? () -> onWritten(outcome.get())
-            : () -> exchange.refuse(audited(denialInsteadOf(refusal))));
+    exchange.run(refusal == null ? () -> onWritten(outcome.get()) : () -> onRefusal(refusal));
+  }
+
+  private void onRefusal(Refusal refusal) {
+    if (exchange.audit != null) {
+      exchange.audit.refused(refusal.fate());
+    }
+    exchange.refuse(audited(denialInsteadOf(refusal)));
   }
 
   /** These refusals precede the check at apply. A caller without rights must not learn of them. */
@@ -136,6 +146,9 @@ record PendingWrite<A>(
 
   private void onAnswer(Bytes encoded, long index, boolean otherCopyUndecided) {
     KvAnswer answer = AnswerCodec.decode(encoded);
+    if (exchange.audit != null) {
+      exchange.audit.answered(answer, otherCopyUndecided);
+    }
     if (answer instanceof KvAnswer.AnswerForgotten forgotten) {
       exchange.reject(audited(refusalOf(forgotten)));
       return;

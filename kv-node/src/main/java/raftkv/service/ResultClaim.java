@@ -51,8 +51,12 @@ final class ResultClaim<A> {
   }
 
   private void take(long index, Outcome<Long> readable) {
-    Txn.Done result = write.machine().localResults().find(write.ticket(), index);
-    if (result == null || readable.refusal() != null) {
+    Txn.Done result =
+        readable.isDone() ? write.machine().localResults().find(write.ticket(), index) : null;
+    if (exchange.audit != null) {
+      exchange.audit.answered(result == null ? new Txn.Withheld(index) : result, false);
+    }
+    if (result == null) {
       write.dropResult();
       return;
     }

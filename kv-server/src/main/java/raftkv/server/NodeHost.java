@@ -326,6 +326,7 @@ final class NodeHost implements Platform.Host {
             new AuditFile(config.dataDirectory(), AuditFile.MAX_BYTES, LOG::warn),
             tokens,
             MachineRandom.secure());
+    authenticator.audit().logWritesTo(config.auditPrefixes());
     boolean requiresTls = NodeSettings.requiresTls(config);
     layer.requests().onChange(new AuthMonitor(machine, requiresTls)::onChange);
     UserService users = new UserService(data, machine, authenticator, transport::authEnableRefusal);

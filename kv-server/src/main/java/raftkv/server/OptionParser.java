@@ -26,7 +26,7 @@ public final class OptionParser {
           new Group("The node", "config|id|data-dir"),
           new Group("Addresses", "port|client-port|shed-.*|listen|advertise.*"),
           new Group("Members", "peers|join.*|replace|replica"),
-          new Group("Security", "tls-.*|cluster-secret-.*|token-ttl"),
+          new Group("Security", "tls-.*|cluster-secret-.*|token-ttl|audit-prefix"),
           new Group("Logging and monitoring", "log-.*|slow-request-ms|http-.*"),
           new Group("Elections", "election-.*|heartbeat-ms"),
           new Group("Disk", ".*-log-bytes|disk-quota"),

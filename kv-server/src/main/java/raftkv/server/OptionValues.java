@@ -44,6 +44,7 @@ final class OptionValues {
         SecurityOptions.tls(options),
         SecurityOptions.secret(options),
         tokenTtl(options.tokenTtl),
+        SecurityOptions.auditPrefixes(options),
         etcdVersion(options.etcdVersion));
   }
 

@@ -248,6 +248,16 @@ final class Options {
   String tokenTtl = "12h";
 
   @Option(
+      names = "--audit-prefix",
+      paramLabel = "PREFIX",
+      split = ",",
+      hideParamSyntax = true,
+      description =
+          "Record in <data-dir>/audit.log who changes keys with this prefix. Repeatable, or"
+              + " separated by commas. Set it on every node. Default: none.")
+  List<String> auditPrefixes = new ArrayList<>();
+
+  @Option(
       names = "--log-level",
       paramLabel = "LEVEL",
       description = "error, warn, info, debug or trace. Default: info.")

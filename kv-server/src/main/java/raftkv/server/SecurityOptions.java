@@ -1,5 +1,6 @@
 package raftkv.server;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -9,10 +10,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.command.UsageException;
+import raftkv.raft.Bytes;
+import raftkv.state.model.KeyRange;
 import raftkv.tls.CallerRules;
 import raftkv.tls.TlsFiles;
 
-/** Interprets the options for TLS and the cluster secret, without reading any file. */
+/**
+ * Interprets the options for TLS, the cluster secret and the audit log, without reading any file.
+ */
 final class SecurityOptions {
   private SecurityOptions() {}
 
@@ -54,6 +59,12 @@ final class SecurityOptions {
       throw new UsageException(option + " has an empty name");
     }
     return items.stream().map(String::strip).collect(Collectors.toSet());
+  }
+
+  static List<KeyRange> auditPrefixes(Options options) {
+    return names("--audit-prefix", options.auditPrefixes).stream()
+        .map(prefix -> KeyRange.prefix(Bytes.wrap(prefix.getBytes(StandardCharsets.UTF_8))))
+        .toList();
   }
 
   private static boolean prefersHttp1(String word) {

@@ -13,6 +13,7 @@ import raftkv.address.NodeAddress;
 import raftkv.api.etcd.EtcdVersion;
 import raftkv.command.UsageException;
 import raftkv.raft.NodeId;
+import raftkv.state.model.KeyRange;
 import raftkv.tls.CallerRules;
 import raftkv.tls.TlsFiles;
 
@@ -40,6 +41,7 @@ import raftkv.tls.TlsFiles;
  * @param tls null if connections are not encrypted
  * @param secret null without a cluster secret
  * @param tokenTtl how long a login token stays valid without being used
+ * @param auditPrefixes the keys whose changes go to the audit log
  * @param etcdVersion what etcd's clients are told
  */
 public record ServerConfig(
@@ -63,6 +65,7 @@ public record ServerConfig(
     @Nullable Tls tls,
     @Nullable Secret secret,
     Duration tokenTtl,
+    List<KeyRange> auditPrefixes,
     EtcdVersion etcdVersion) {
   static final int DEFAULT_UPGRADE_DELAY_SECONDS = 600;
 

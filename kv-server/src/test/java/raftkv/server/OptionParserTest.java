@@ -34,6 +34,28 @@ class OptionParserTest {
   }
 
   @Test
+  void auditPrefixesAreRepeatedOrSeparatedByCommas(@TempDir Path directory) throws IOException {
+    String node = "--id 1 --port 9001 ";
+    Path file = Files.writeString(directory.resolve("conf"), "audit-prefix = a/, b/ # both");
+    Map<String, String> variable = Map.of("KV_AUDIT_PREFIX", "a/,b/");
+
+    assertThat(config(node).auditPrefixes()).isEmpty();
+    assertThat(
+            List.of(
+                config(node + "--audit-prefix a/ --audit-prefix b/"),
+                config(node, variable),
+                config(node, Map.of("KV_CONFIG", file.toString()))))
+        .allSatisfy(
+            config ->
+                assertThat(config.auditPrefixes())
+                    .map(Object::toString)
+                    .containsExactlyInAnyOrder("[a/, a0)", "[b/, b0)"));
+    assertThatThrownBy(() -> config(node + "--audit-prefix="))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining("--audit-prefix");
+  }
+
+  @Test
   void peersMayContainTheNodeItself() {
     assertThat(config("--id 2 --port 9002 --peers 9001,9002,9003").peers())
         .containsOnlyKeys(new NodeId(1), new NodeId(3));

@@ -4,6 +4,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.time.Instant;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -14,10 +15,12 @@ import raftkv.ports.EventLoop;
 import raftkv.ports.Worker;
 import raftkv.state.auth.AuthState;
 import raftkv.state.model.AuthChange;
+import raftkv.state.model.KeyRange;
 
 /**
- * One line of ASCII JSON for each change of rights and each range delete that this node has
- * received, and for some of its refusals. Owned by the loop; lines are written on a worker.
+ * One line of ASCII JSON for each change of rights, range delete and write to an audited prefix
+ * that this node has received, and for some of its refusals. Owned by the loop; lines are written
+ * on a worker.
  */
 public final class AuditLog {
   /** Few enough that a flood of refusals needs more than a week to rotate a change away. */
@@ -86,11 +89,24 @@ public final class AuditLog {
   private long deletionWindowStartNanos;
   private int queuedBytes;
 
+  final WriteEvents writes;
+  private List<KeyRange> prefixes = List.of();
+
   AuditLog(EventLoop loop, Worker worker, Sink sink, LongSupplier wallMillis) {
     this.loop = loop;
     this.worker = worker;
     this.sink = sink;
     this.wallMillis = wallMillis;
+    this.writes = new WriteEvents(loop, this);
+  }
+
+  /** Also records the writes that change these prefixes. */
+  public void logWritesTo(List<KeyRange> audited) {
+    prefixes = List.copyOf(audited);
+  }
+
+  List<KeyRange> prefixes() {
+    return prefixes;
   }
 
   /**
@@ -109,11 +125,7 @@ public final class AuditLog {
     JsonObject line = line("change", subject, subject.user);
     line.add("request", change == null ? new JsonObject() : ChangeDescription.of(change, after));
     line.addProperty("outcome", fate.name());
-    worker.execute(
-        () -> {
-          sink.append(ascii(line));
-          loop.execute(written);
-        });
+    append(ascii(line), written);
   }
 
   /** Records a refusal, or counts it for the next one that is recorded. */
@@ -179,18 +191,28 @@ public final class AuditLog {
   private int enqueue(JsonObject line) {
     String text = ascii(line);
     queuedBytes += text.length();
-    worker.execute(
-        () -> {
-          sink.append(text);
-          loop.execute(() -> queuedBytes -= text.length());
-        });
+    append(text, () -> queuedBytes -= text.length());
     return text.length();
   }
 
-  private JsonObject line(String event, Subject subject, String user) {
+  /** Runs {@code written} on the loop once the line is on disk. */
+  void append(String line, Runnable written) {
+    worker.execute(
+        () -> {
+          sink.append(line);
+          loop.execute(written);
+        });
+  }
+
+  JsonObject line(String event) {
     JsonObject line = new JsonObject();
     line.addProperty("time", Instant.ofEpochMilli(wallMillis.getAsLong()).toString());
     line.addProperty("event", event);
+    return line;
+  }
+
+  JsonObject line(String event, Subject subject, String user) {
+    JsonObject line = line(event);
     line.addProperty("method", subject.method);
     line.addProperty("user", user);
     line.addProperty("address", subject.address);

@@ -9,6 +9,7 @@ import raftkv.identity.Client;
 import raftkv.ports.Written;
 import raftkv.raft.ClusterId;
 import raftkv.state.KvStateMachine;
+import raftkv.state.model.KvCommand;
 import raftkv.state.model.Principal;
 import raftkv.state.model.Txn;
 
@@ -108,5 +109,16 @@ final class CallCredentials implements Credentials {
     if (deletion != null) {
       audit.deleted(subject(), deletion);
     }
+  }
+
+  @Override
+  public boolean auditsWrites() {
+    return !audit.prefixes().isEmpty();
+  }
+
+  @Override
+  public @Nullable AuditedWrite auditOf(KvCommand command) {
+    return AuditedWrite.of(
+        command, audit.prefixes(), change -> audit.writes.add(subject(), client().port(), change));
   }
 }

@@ -62,14 +62,21 @@ final class ChangeDescription {
   }
 
   /** One character per byte, so that binary keys lose nothing. */
+  static String ofKey(byte[] key) {
+    return cut(new String(key, StandardCharsets.ISO_8859_1));
+  }
+
   private void putRange(Bytes key, Bytes rangeEnd) {
-    put("key", new String(key.toByteArray(), StandardCharsets.ISO_8859_1));
-    put("range_end", new String(rangeEnd.toByteArray(), StandardCharsets.ISO_8859_1));
+    fields.addProperty("key", ofKey(key.toByteArray()));
+    fields.addProperty("range_end", ofKey(rangeEnd.toByteArray()));
   }
 
   private ChangeDescription put(String name, String value) {
-    fields.addProperty(
-        name, value.length() <= MAX_CHARS ? value : value.substring(0, MAX_CHARS) + "...");
+    fields.addProperty(name, cut(value));
     return this;
+  }
+
+  private static String cut(String text) {
+    return text.length() <= MAX_CHARS ? text : text.substring(0, MAX_CHARS) + "...";
   }
 }

@@ -1,11 +1,13 @@
 package raftkv.service.auth;
 
+import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.identity.Client;
 import raftkv.ports.Written;
 import raftkv.state.KvStateMachine;
 import raftkv.state.auth.Rights;
+import raftkv.state.model.KvCommand;
 import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
@@ -56,4 +58,16 @@ public interface Credentials {
 
   /** Records in the audit log which ranges the caller's transaction has deleted, if any. */
   default void auditDeletions(Txn txn, Outcome<Written> outcome) {}
+
+  /** Whether the node audits any prefix. */
+  default boolean auditsWrites() {
+    return false;
+  }
+
+  /**
+   * What records the outcome of the caller's write; null unless it can change an audited prefix.
+   */
+  default @Nullable AuditedWrite auditOf(KvCommand command) {
+    return null;
+  }
 }
