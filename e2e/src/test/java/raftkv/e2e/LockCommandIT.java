@@ -2,6 +2,8 @@ package raftkv.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,10 +15,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.cli.CleanEnvironment;
 import raftkv.client.KvClient;
+import raftkv.client.ReadMode;
 import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Program;
+import raftkv.e2e.cluster.Waiting;
 
 /** What {@code kv-cli} does with signals and the environment of a command that it runs. */
 @Tag("long")
@@ -50,10 +55,7 @@ class LockCommandIT {
     assertThat(stopped.out()).isEqualTo("clean\n");
   }
 
-  /**
-   * The worker's last job takes longer than the default timeout, and than the TTL. Its child keeps
-   * running meanwhile.
-   */
+  /** The worker's last job takes longer than the TTL. Its child keeps running meanwhile. */
   @Test
   void workerKeepsTheLockWhileItFinishes() {
     Program stopped =
@@ -64,6 +66,85 @@ class LockCommandIT {
     assertThat(stopped.exitCode()).as("%s", stopped).isEqualTo(143);
     assertThat(stopped.out()).isEqualTo("me\n");
     assertThat(stopped.err()).isEmpty();
+  }
+
+  /** The worker waits for its child, which must have got SIGTERM too. */
+  @Test
+  void slowCommandMayFinishByDefault() {
+    Program stopped = elect("--ttl 1m --value me", "wait; sleep 2.5; \"$0\" elect job; exit");
+
+    assertThat(stopped.exitCode()).as("%s", stopped).isEqualTo(143);
+    assertThat(stopped.out()).isEqualTo("me\n");
+    assertThat(stopped.elapsedMillis()).isLessThan(50_000);
+  }
+
+  @Test
+  void signalThatEndsAWrapperStopsTheChildThatItHasJustStarted() {
+    Program stopped = lock("flock busy sh -c 'kill -s USR1 $0; exec sleep 50' $PPID; exit");
+
+    assertThat(stopped.exitCode()).as("%s", stopped).isEqualTo(138);
+    assertThat(lock("flock -n busy true").exitCode()).as("no process has the file").isZero();
+  }
+
+  @Test
+  void processThatACommandLeavesBehindOnPurposeKeepsRunning() {
+    String daemon = "(for i in $(seq 600); do [ ! -e go ] || break; sleep 0.1; done; : >alive) &";
+    assertThat(lock(daemon + " sleep 0.7").exitCode()).isZero();
+    assertThat(lock(": >go").exitCode()).isZero();
+
+    Waiting.eventually("it runs").until(() -> Files.exists(directory.resolve("alive")));
+  }
+
+  /**
+   * Each holder takes a file lock, which all its descendants inherit. So it fails if any process of
+   * the previous holder is left. Every other holder is first sent a signal that it ignores.
+   */
+  @Test
+  void commandNeverRunsBesideTheNextHolderAfterSigkill() throws IOException {
+    List<Process> holders = new ArrayList<>(List.of(startHolder(0)));
+    try (KvClient client = cluster.connect()) {
+      for (int trial = 1; trial <= Integer.getInteger("kills", 3); trial++) {
+        Process holder = holders.get(trial - 1);
+        awaitCommand(holder, trial - 1);
+        if (trial % 2 == 0) {
+          List<String> signal = List.of("sh", "-c", "kill -s USR1 " + holder.pid());
+          assertThat(Program.run(directory, Map.of(), Waiting.PATIENCE, signal).exitCode())
+              .isZero();
+        }
+        holders.add(startHolder(trial));
+        Waiting.eventually("the next one waits")
+            .until(() -> client.count("job/", ReadMode.LINEARIZABLE).count() == 2);
+        holder.destroyForcibly();
+      }
+      awaitCommand(holders.get(holders.size() - 1), holders.size() - 1);
+    } finally {
+      holders.forEach(Process::destroyForcibly);
+    }
+  }
+
+  /** Its command keeps starting processes, so some are always too new for kv-cli to know. */
+  private Process startHolder(int number) throws IOException {
+    String script =
+        """
+        trap '' TERM USR1
+        exec 9>busy; flock -n 9 || exit 77
+        : >started$0
+        for i in $(seq 600); do sleep 30 & sleep 0.1; done
+        """;
+    List<String> words = new ArrayList<>(List.of(Installation.launcher("kv-cli").toString()));
+    words.addAll(List.of("--endpoints", cluster.node(1).endpoint(), "--timeout", "30s"));
+    words.addAll(List.of("lock", "job", "--ttl", "5s", "--", "sh", "-c", script, "" + number));
+    return CleanEnvironment.process(words)
+        .directory(directory.toFile())
+        .redirectErrorStream(true)
+        .redirectOutput(directory.resolve("holder" + number).toFile())
+        .start();
+  }
+
+  private void awaitCommand(Process holder, int number) {
+    Path started = directory.resolve("started" + number);
+    Waiting.eventually("it starts").until(() -> Files.exists(started) || !holder.isAlive());
+    assertThat(started).as("holder %d runs alone: %s", number, holder).exists();
   }
 
   @Test

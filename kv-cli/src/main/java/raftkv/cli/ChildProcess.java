@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,7 @@ import raftkv.os.OperatingSystem;
  * kv-cli's caller, and is stopped together with its descendants.
  */
 final class ChildProcess {
-  /** The longest time from SIGTERM to SIGKILL, unless {@code --stop-timeout} applies. */
+  /** The longest time from SIGTERM to SIGKILL, unless a lock is held and renewed meanwhile. */
   static final Duration GRACE = Duration.ofSeconds(2);
 
   private static final Duration TREE_REFRESH = Duration.ofMillis(500);
@@ -41,7 +42,11 @@ final class ChildProcess {
   private static final List<String> TERMINAL_FLAGS =
       List.of("KV_STDIN_TTY", "KV_STDOUT_TTY", "KV_STDERR_TTY");
 
+  /** The programs that get relayed signals. Guarded by the class. */
+  private static final Set<ChildProcess> RUNNING = new HashSet<>();
+
   private final Process process;
+  private final Watchdog watchdog;
 
   /** Completes when the process has exited, and nothing is being written to it any more. */
   private final CompletableFuture<?> end;
@@ -49,18 +54,21 @@ final class ChildProcess {
   /**
    * A process that outlives its parent is no longer a descendant, so those that were seen once are
    * remembered until they exit. Parents come first, so that a killed child is not restarted.
+   * Guarded by this.
    */
   private final Set<ProcessHandle> tree = new LinkedHashSet<>();
 
   private BooleanSupplier stopsItsChildren = () -> false;
 
-  private ChildProcess(Process process, byte @Nullable [] stdin) {
+  private ChildProcess(Process process, byte @Nullable [] stdin, Watchdog watchdog) {
     this.process = process;
+    this.watchdog = watchdog;
+    tree.add(process.toHandle());
+    watchdog.guard(tree);
     this.end =
         stdin == null
             ? process.onExit()
             : CompletableFuture.allOf(process.onExit(), feed(process, stdin));
-    tree.add(process.toHandle());
   }
 
   /**
@@ -71,7 +79,7 @@ final class ChildProcess {
       String line, Map<String, String> variables, byte[] stdin, Consumer<String> notes)
       throws InterruptedException {
     try (DelayedExit exit = new DelayedExit()) {
-      return start(inShell(line), variables, stdin)
+      return start(inShell(line), variables, stdin, Watchdog.none())
           .await(
               exit.requested(),
               () -> TREE_REFRESH,
@@ -98,8 +106,11 @@ final class ChildProcess {
    * @param stdin the program's input, or null to share stdin too
    * @throws UsageError if it cannot be started
    */
-  static ChildProcess start(
-      List<String> words, Map<String, String> variables, byte @Nullable [] stdin) {
+  static synchronized ChildProcess start(
+      List<String> words,
+      Map<String, String> variables,
+      byte @Nullable [] stdin,
+      Watchdog watchdog) {
     ProcessBuilder program = new ProcessBuilder(words).inheritIO();
     if (stdin != null) {
       program.redirectInput(ProcessBuilder.Redirect.PIPE);
@@ -107,9 +118,22 @@ final class ChildProcess {
     undoLauncher(program.environment());
     program.environment().putAll(variables);
     try {
-      return new ChildProcess(program.start(), stdin);
+      ChildProcess child = new ChildProcess(program.start(), stdin, watchdog);
+      RUNNING.add(child);
+      return child;
     } catch (IOException noSuchProgram) {
       throw new UsageError("cannot run '" + words.get(0) + "': " + noSuchProgram.getMessage());
+    }
+  }
+
+  /** Sends a signal to the running program, if there is one. Java can send only TERM and KILL. */
+  static synchronized void signal(String name) throws IOException {
+    for (ChildProcess child : RUNNING) {
+      // If the signal ends the program, its children can no longer be found.
+      if (child.refreshTree().contains(child.process.toHandle())) {
+        String kill = "kill -s " + name + " " + child.process.pid();
+        new ProcessBuilder("/bin/sh", "-c", kill).inheritIO().start().onExit().join();
+      }
     }
   }
 
@@ -180,12 +204,15 @@ final class ChildProcess {
       if (!hasExited || stop.isDone() || process.exitValue() > SIGNAL_BASE) {
         stopTree(graceLeft, onKill);
       }
+      synchronized (ChildProcess.class) {
+        RUNNING.remove(this);
+      }
     }
     return hasExited ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
   }
 
-  /** Adds new descendants, and forgets processes that have exited. */
-  private void refreshTree() {
+  /** Adds new descendants, forgets processes that have exited, and returns the rest. */
+  private synchronized List<ProcessHandle> refreshTree() {
     tree.removeIf(member -> !member.isAlive() || isZombie(member));
     Set<ProcessHandle> found = new LinkedHashSet<>();
     for (ProcessHandle member : tree) {
@@ -194,6 +221,8 @@ final class ChildProcess {
       }
     }
     tree.addAll(found);
+    watchdog.guard(tree);
+    return List.copyOf(tree);
   }
 
   /**
@@ -213,24 +242,24 @@ final class ChildProcess {
   /** Sends SIGTERM to all processes, and SIGKILL to those that outlast the grace period. */
   private void stopTree(UnaryOperator<Duration> graceLeft, Consumer<Duration> onKill) {
     long startNanos = System.nanoTime();
-    refreshTree();
+    List<ProcessHandle> alive = refreshTree();
     ProcessHandle program = process.toHandle();
     program.destroy();
     boolean areAllAsked = false;
-    while (!tree.isEmpty()) {
+    while (!alive.isEmpty()) {
       if (!areAllAsked && !(process.isAlive() && stopsItsChildren.getAsBoolean())) {
         areAllAsked = true;
-        tree.stream().filter(member -> !member.equals(program)).forEach(ProcessHandle::destroy);
+        alive.stream().filter(member -> !member.equals(program)).forEach(ProcessHandle::destroy);
       }
       Duration waited = Duration.ofNanos(System.nanoTime() - startNanos);
       long leftNanos = graceLeft.apply(waited).toNanos();
       if (leftNanos <= 0) {
-        tree.forEach(ProcessHandle::destroyForcibly);
+        alive.forEach(ProcessHandle::destroyForcibly);
         onKill.accept(waited);
         break;
       }
       LockSupport.parkNanos(Math.min(POLL_NANOS, leftNanos));
-      refreshTree();
+      alive = refreshTree();
     }
     process.onExit().join();
   }

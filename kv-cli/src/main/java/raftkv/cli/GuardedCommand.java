@@ -1,5 +1,6 @@
 package raftkv.cli;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.UsageError;
 import raftkv.client.KvEntry;
 import raftkv.client.LockOptions;
 import raftkv.client.Turn;
@@ -32,12 +34,14 @@ import raftkv.client.Turn;
  * <p>In a planned stop, the lease is still renewed, and the grace period is {@code --stop-timeout}.
  * The margin holds then too.
  *
- * <p>One thread does all of this. The shutdown hook only asks it to stop, and waits for it.
+ * <p>One thread does all of this. The shutdown hook only asks it to stop, and waits for it. If
+ * kv-cli dies without that hook, a {@link Watchdog} kills the program.
  */
 final class GuardedCommand {
   /** The variable in which the program finds its fencing token. */
   static final String TOKEN = "KV_LOCK_TOKEN";
 
+  private static final Duration DEFAULT_STOP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration MAX_MARGIN = Duration.ofMillis(500);
   private static final Duration RENEWAL_POLL = Duration.ofMillis(10);
 
@@ -120,15 +124,20 @@ final class GuardedCommand {
     BooleanSupplier isPlanned = () -> !timeToRun(lock).isNegative();
     Grace grace =
         new Grace(
-            lock, Objects.requireNonNullElse(stopTimeout, ChildProcess.GRACE), margin, isPlanned);
-    OptionalInt code =
-        ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), stdin())
-            .stoppingItsChildrenWhile(() -> stopTimeout != null && isPlanned.getAsBoolean())
-            .await(
-                stop,
-                countdown::timeToRun,
-                grace::left,
-                waited -> root.note(grace.killReport(waited)));
+            lock, Objects.requireNonNullElse(stopTimeout, DEFAULT_STOP_TIMEOUT), margin, isPlanned);
+    OptionalInt code;
+    try (Watchdog watchdog = Watchdog.start()) {
+      code =
+          ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), stdin(), watchdog)
+              .stoppingItsChildrenWhile(() -> stopTimeout != null && isPlanned.getAsBoolean())
+              .await(
+                  stop,
+                  countdown::timeToRun,
+                  grace::left,
+                  waited -> root.note(grace.killReport(waited)));
+    } catch (IOException noShell) {
+      throw new UsageError("cannot start the command's watchdog: " + noShell.getMessage());
+    }
     if (code.isEmpty()) {
       // Reported only now, because a write to stderr can block.
       reportLoss(lock, exit, "stopped the command, token " + lock.token());

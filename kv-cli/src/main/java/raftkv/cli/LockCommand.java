@@ -29,7 +29,7 @@ import raftkv.client.Turn;
       "SIGTERM or Ctrl-C stops the command within --stop-timeout. SIGUSR1 is passed on to it.",
       "If the lock is lost or about to expire, the command and its descendants get SIGTERM,"
           + " then SIGKILL after at most 2s, and the exit code is 4. If kv-cli itself gets"
-          + " SIGKILL, the command keeps running without the lock.",
+          + " SIGKILL, so do they, except on Windows.",
     })
 final class LockCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;

@@ -32,7 +32,7 @@ final class LockFlags {
       converter = DurationText.Wait.class,
       description =
           "After SIGTERM or Ctrl-C, how long the command may take to exit before it gets SIGKILL."
-              + " The lease is renewed meanwhile. Default: 2s.")
+              + " The lease is renewed meanwhile. Default: 60s.")
   private @Nullable Duration stopTimeout;
 
   @Option(

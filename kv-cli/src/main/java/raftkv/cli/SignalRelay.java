@@ -11,7 +11,7 @@ import raftkv.os.OperatingSystem;
 
 /**
  * Passes signals on to the user's command. They would otherwise end kv-cli without its shutdown
- * hooks, and the command would keep running without its lock. While no command runs, they are
+ * hooks, which stop the command gracefully and release its lock. While no command runs, they are
  * ignored, so that a signal to every instance of a service does not end the standbys.
  */
 final class SignalRelay {
@@ -61,21 +61,11 @@ final class SignalRelay {
     }
   }
 
-  /**
-   * Java itself can send only TERM and KILL. One signal is relayed at a time, so that the command
-   * is the only child.
-   */
-  private static synchronized void relay(String name, Consumer<String> warnings) {
-    for (ProcessHandle command : ProcessHandle.current().children().toList()) {
-      try {
-        new ProcessBuilder("/bin/sh", "-c", "kill -s " + name + " " + command.pid())
-            .inheritIO()
-            .start()
-            .onExit()
-            .join();
-      } catch (IOException failure) {
-        warnings.accept("cannot pass on SIG" + name + ": " + failure.getMessage());
-      }
+  private static void relay(String name, Consumer<String> warnings) {
+    try {
+      ChildProcess.signal(name);
+    } catch (IOException failure) {
+      warnings.accept("cannot pass on SIG" + name + ": " + failure.getMessage());
     }
   }
 }
