@@ -148,12 +148,12 @@ class OddInputTest {
         typed("del tmp // orders", "quote it", null),
         typed("del my\\ orders", "quote it", null),
         typed("put orders \\\nput k1 a", "does not continue a line", null),
-        typed("put k1 a;", "warning: line", Map.of("k1", "a;")),
-        typed("put k1 $HOME", "warning: line", Map.of("k1", "$HOME")),
+        typed("put k1 a;", "quote it", null),
+        typed("put k1 $HOME", "quote it", null),
         typed("del orders\u200e", "U+200E LEFT-TO-RIGHT MARK", null),
         typed("put\u00a0k1 a", "U+00A0 NO-BREAK SPACE", null),
         typed("put k1 'a\u00a0'", "", Map.of("k1", "a\u00a0")),
-        typed("put k1\u00a0x a", "U+00A0 NO-BREAK SPACE", Map.of("k1\u00a0x", "a")),
+        typed("put k1\u00a0x a", "U+00A0 NO-BREAK SPACE", null),
         typed("put k1 a;b", "", Map.of("k1", "a;b")),
         typed("put k1 '\\'\ndel 'orders;'\nput k2 \"&&\"", "", Map.of("k1", "\\", "k2", "&&")));
   }
@@ -266,7 +266,7 @@ class OddInputTest {
     Call call = call(reader.command, row.input.apply(reader));
 
     Map<String, String> expected = new TreeMap<>(BEFORE);
-    if (row.stored == null) {
+    if (row.stored == null || (reader.readsCommands() && !row.message.isEmpty())) {
       assertThat(call.code()).as(call.err()).isEqualTo(ExitCode.USAGE);
     } else {
       assertThat(call.code()).as(call.err()).isLessThan(ExitCode.USAGE);
@@ -299,11 +299,12 @@ class OddInputTest {
   }
 
   @Test
-  void aCommandInsideAValueCausesAWarning() {
+  void aCommandInsideAValueIsRefused() {
     Call call = call("shell", "put k -\ntext\ndel orders\n".getBytes(UTF_8));
 
-    assertThat(call.err()).contains("warning: line 3 of the script: it is read as input");
-    assertThat(stored()).containsEntry("k", "text\ndel orders\n");
+    assertThat(call.err()).contains("line 3 of the script: it is read as input");
+    assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(stored()).isEqualTo(BEFORE);
   }
 
   /** This JVM's own stdin never ends, so a program that shared it would not exit. */

@@ -41,6 +41,11 @@ final class AmbiguousEntries {
         || value.toText().indexOf('\\') >= 0;
   }
 
+  /** Whether a reader of lines would find entries that do not exist. */
+  boolean breaksLines() {
+    return withLineEnds > 0;
+  }
+
   boolean isEmpty() {
     return withLineEnds + others == 0;
   }

@@ -4,10 +4,15 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
+import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.RootCommand;
 import raftkv.client.KeyRange;
 import raftkv.client.KvException;
+import raftkv.client.ListPage;
 import raftkv.client.LockOptions;
+import raftkv.client.PageRequest;
+import raftkv.client.ReadMode;
 import raftkv.client.Watch;
 import raftkv.client.WatchOptions;
 
@@ -22,6 +27,9 @@ import raftkv.client.WatchOptions;
  * run. So no change is missed, and there is never a backlog of events.
  *
  * <p>A run that fails is repeated, because an outage may have kept it from reading the last change.
+ *
+ * <p>A restored cluster is followed, but the command never runs for a wiped one. So before each
+ * run, a read shows which cluster the nodes belong to.
  */
 final class ChangeTrigger {
   private static final Duration MIN_PAUSE = Duration.ofSeconds(1);
@@ -38,14 +46,23 @@ final class ChangeTrigger {
   }
 
   /**
-   * Runs until interrupted.
+   * Runs until interrupted, or until the cluster is wiped. Returns the exit code.
    *
    * @throws KvException if the first watch cannot start, or a later one is refused for good
    */
-  void run() throws InterruptedException {
+  int run() throws InterruptedException {
     Duration pause = Duration.ZERO;
-    for (Watch next = watch(); ; next = watchDespiteOutage()) {
+    ListPage known = null;
+    for (Watch next = watch(); ; next = despiteOutage(this::watch)) {
       try (Watch watch = next) {
+        ListPage found = despiteOutage(this::firstKey);
+        if (known != null && !continues(known, found)) {
+          root.note(
+              ("the nodes now belong to another cluster (" + found.by().clusterId() + "), which")
+                  + " is behind the old one or lacks the keys: restore a backup, or restart the watch");
+          return ExitCode.REFUSED;
+        }
+        known = found;
         int code = ChildProcess.runInShell(command, Map.of(), new byte[0], root::note).orElse(0);
         pause = code == 0 ? Duration.ZERO : pauseAfter(pause);
         if (code != 0) {
@@ -54,12 +71,20 @@ final class ChangeTrigger {
         }
         var unused = watch.next(code == 0 ? LockOptions.FOREVER : pause);
       } catch (KvException failure) {
-        // The compacted history may have held a change.
-        if (!failure.reason().equals(KvException.COMPACTED)) {
+        // The compacted history may have held a change, and a restore may have undone one.
+        if (!List.of(KvException.COMPACTED, KvException.CLUSTER_MISMATCH)
+            .contains(failure.reason())) {
           throw failure;
         }
       }
     }
+  }
+
+  /** Whether a read is of the same cluster as an earlier one, or of a restore of it. */
+  private static boolean continues(ListPage known, ListPage found) {
+    return found.by().clusterId().equals(known.by().clusterId())
+        || (found.index() > known.index()
+            && (known.entries().isEmpty() || !found.entries().isEmpty()));
   }
 
   /** Returns the pause after a failed run, given the one before that run. */
@@ -71,10 +96,15 @@ final class ChangeTrigger {
     return root.client().watch(keys, WatchOptions.NOW);
   }
 
-  private Watch watchDespiteOutage() throws InterruptedException {
+  private ListPage firstKey() {
+    PageRequest first = PageRequest.of(keys).withSize(1).with(PageRequest.Part.KEYS);
+    return root.client().list(first, ReadMode.LINEARIZABLE);
+  }
+
+  private <T> T despiteOutage(Supplier<T> call) throws InterruptedException {
     for (boolean isFirst = true; ; isFirst = false) {
       try {
-        return watch();
+        return call.get();
       } catch (KvException failure) {
         if (!failure.isTransient() && !failure.reason().equals("TOO_MANY_STREAMS")) {
           throw failure;

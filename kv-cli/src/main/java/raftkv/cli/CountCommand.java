@@ -32,6 +32,7 @@ final class CountCommand implements Subcommand {
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
     String prefix = selection.get(shared);
+    KeyHints.refusePattern(shared, prefix, flags.mode());
     CountResult result = shared.client().count(prefix, flags.mode());
     Json json =
         new Json()
@@ -39,9 +40,6 @@ final class CountCommand implements Subcommand {
             .with("count", result.count())
             .with("node", result.by().nodeId());
     new ResultPrinter(shared).print(Long.toString(result.count()), json);
-    if (result.count() == 0) {
-      KeyHints.aboutPrefix(shared, prefix);
-    }
     return ExitCode.DONE;
   }
 }

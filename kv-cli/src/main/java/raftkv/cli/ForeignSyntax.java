@@ -2,7 +2,6 @@ package raftkv.cli;
 
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -12,14 +11,7 @@ import raftkv.cli.common.UsageError;
 /**
  * Finds unquoted arguments that a system shell would not take as data, or that have an invisible
  * character, in the lines of the shell and of transactions. Here all of that is data, so the line
- * may not do what was meant.
- *
- * <pre>
- *   the line                                 result
- *   is continued by a backslash              refused: its next line would run as a command
- *   has a separator, and then a command      refused: that command would become arguments
- *   has any other such argument              refused if it deletes, else a warning
- * </pre>
+ * may not do what was meant, and is refused.
  */
 final class ForeignSyntax {
   /**
@@ -38,7 +30,7 @@ final class ForeignSyntax {
    *
    * @throws UsageError if the line must not run
    */
-  static void check(List<Word> words, boolean deletes, Consumer<String> warnings) {
+  static void check(List<Word> words, boolean deletes) {
     String doubt = null;
     for (int i = 0; i < words.size(); i++) {
       Word word = words.get(i);
@@ -55,13 +47,9 @@ final class ForeignSyntax {
         doubt = doubtAbout(word, deletes && next != null && mayEndKeys(word, next));
       }
     }
-    if (doubt == null) {
-      return;
-    }
-    if (deletes) {
+    if (doubt != null) {
       throw new UsageError(doubt);
     }
-    warnings.accept(doubt);
   }
 
   private static @Nullable String doubtAbout(Word word, boolean mayEndKeys) {

@@ -27,7 +27,7 @@ import raftkv.client.PageRequest;
     footer = {
       "",
       "Nothing is escaped, except control characters on a terminal; use 'export' for"
-          + " output that 'load' can read. Default --timeout: 5s per page.",
+          + " output that 'load' can read. If a newline in an entry reaches a file or pipe, the exit code is 2, except with -o json or -o raw. Default --timeout: 5s per page.",
     })
 final class ListCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
@@ -99,11 +99,15 @@ final class ListCommand implements Subcommand {
       }
     }
     if (left == limit && limit > 0) {
-      KeyHints.aboutPrefix(shared, selection.get(shared));
+      KeyHints.refusePattern(shared, selection.get(shared), flags.mode());
     }
     boolean isPlainText = !printer.isJson() && !shared.terminal().isOutTerminal();
     if (isPlainText && !unlisted.isEmpty() && !shared.terminal().out().checkError()) {
       printer.note(unlisted.toString());
+      if (unlisted.breaksLines() && !printer.isRaw()) {
+        printer.note("the output is not one line per entry: use -o json, or -o raw to accept that");
+        return ExitCode.USAGE;
+      }
     }
     return ExitCode.DONE;
   }

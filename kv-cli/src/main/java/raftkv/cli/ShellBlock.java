@@ -132,8 +132,12 @@ final class ShellBlock extends InputStream implements Input.Paragraph {
       } else if (!isInScript() && ShellLine.approximate(text).isEnd()) {
         warnings.accept("it is read as input: an empty line ends that, and Ctrl-C cancels it");
       } else if (mayWarn && Word.bare(text.strip().split("\\s", 2)[0]).beginsCommand()) {
+        String doubt = "it is read as input: if it is a command, put an empty line before it";
+        if (isInScript()) {
+          throw new UsageError(input.aboutLine(doubt + "; otherwise pass the input in a file"));
+        }
         mayWarn = false;
-        warnings.accept("it is read as input: if it is a command, put an empty line before it");
+        warnings.accept(doubt);
       }
     }
 

@@ -72,7 +72,7 @@ final class ShellCommand implements Subcommand {
       if (line.isTxnClause()) {
         throw new UsageError("'" + text.strip() + "' is outside a transaction");
       }
-      ForeignSyntax.check(line.words(), line.isDelete(), warnings);
+      ForeignSyntax.check(line.words(), line.isDelete());
     } catch (UsageError syntax) {
       // Nobody can tell where this command ends: a quoted value may continue on the next lines.
       int code =

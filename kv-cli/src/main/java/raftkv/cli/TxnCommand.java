@@ -66,7 +66,7 @@ final class TxnCommand implements Subcommand {
       bytes = Input.all(in, "the transaction");
     }
     TextLines lines = TextLines.ofCommands(new ByteArrayInputStream(bytes), "the transaction");
-    Txn txn = TxnScript.parse(lines, shared::key, new ResultPrinter(shared)::note);
+    Txn txn = TxnScript.parse(lines, shared::key);
     try {
       return print(new ResultPrinter(shared), txn, shared.client().txn(txn, flags.options()));
     } catch (KvException failure) {

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -71,15 +70,12 @@ final class TxnScript {
    * @param keyOf converts a word to the key that it names
    * @throws UsageError if a line is malformed; it names the line
    */
-  static Txn parse(TextLines lines, UnaryOperator<String> keyOf, Consumer<String> warnings)
-      throws IOException {
+  static Txn parse(TextLines lines, UnaryOperator<String> keyOf) throws IOException {
     TxnScript script = new TxnScript(keyOf);
     for (byte[] line = lines.next(); line != null; line = lines.next()) {
       String text = lines.text(line, lines.number());
       try {
-        script.add(
-            Word.all(text),
-            doubt -> warnings.accept("warning: " + lines.about(lines.number(), doubt)));
+        script.add(Word.all(text));
       } catch (UsageError mistake) {
         throw lines.mistake(lines.number(), String.valueOf(mistake.getMessage()));
       }
@@ -90,7 +86,7 @@ final class TxnScript {
     return new Txn(script.conditions, script.then, script.otherwise);
   }
 
-  private void add(List<Word> words, Consumer<String> warnings) {
+  private void add(List<Word> words) {
     if (words.isEmpty()) {
       return;
     }
@@ -100,7 +96,7 @@ final class TxnScript {
         words.stream()
             .filter(word -> !first.is("if") || !RELATIONS.containsKey(word.text()))
             .toList();
-    ForeignSyntax.check(arguments, first.is("del"), warnings);
+    ForeignSyntax.check(arguments, first.is("del"));
     if (first.is("if")) {
       if (!then.isEmpty() || afterElse) {
         throw new UsageError("conditions must come before all operations");

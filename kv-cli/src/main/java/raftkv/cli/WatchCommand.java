@@ -19,6 +19,7 @@ import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvEntry;
+import raftkv.client.ReadMode;
 import raftkv.client.Watch;
 import raftkv.client.WatchEvent;
 import raftkv.client.WatchOptions;
@@ -34,7 +35,7 @@ import raftkv.client.WatchOptions;
           + " with KV_EVENT (put or del), KV_KEY and KV_INDEX in its environment and the"
           + " value on stdin.",
       "To reload configuration, use --on-change. Its COMMAND reads the keys itself, never runs"
-          + " twice at once, and is retried if it fails.",
+          + " twice at once, and is retried if it fails. It must exit, or no later change is applied.",
     })
 final class WatchCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
@@ -59,6 +60,8 @@ final class WatchCommand implements Subcommand {
 
   @Mixin private PrefixArgument selection = new PrefixArgument();
 
+  private boolean hasCommandFailed;
+
   @Override
   public boolean changesCluster() {
     return false;
@@ -77,19 +80,17 @@ final class WatchCommand implements Subcommand {
     }
     RootCommand shared = Objects.requireNonNull(root);
     String prefix = selection.get(shared);
-    KeyHints.aboutPrefix(shared, prefix);
+    KeyHints.refusePattern(shared, prefix, ReadMode.LINEARIZABLE);
     if (onChange != null || command != null) {
       SignalRelay.install(shared::note);
     }
-    if (onChange == null) {
-      followEvents(shared, KeyRange.prefix(prefix));
-    } else {
-      new ChangeTrigger(shared, KeyRange.prefix(prefix), onChange).run();
-    }
-    return ExitCode.DONE;
+    KeyRange keys = KeyRange.prefix(prefix);
+    return onChange == null
+        ? followEvents(shared, keys)
+        : new ChangeTrigger(shared, keys, onChange).run();
   }
 
-  private void followEvents(RootCommand shared, KeyRange keys) throws InterruptedException {
+  private int followEvents(RootCommand shared, KeyRange keys) throws InterruptedException {
     ResultPrinter printer = new ResultPrinter(shared);
     long left = limit;
     try (Watch watch = shared.client().watch(keys, WatchOptions.from(fromIndex))) {
@@ -102,6 +103,7 @@ final class WatchCommand implements Subcommand {
         }
       }
     }
+    return hasCommandFailed ? ExitCode.NOT_MET : ExitCode.DONE;
   }
 
   private void tell(ResultPrinter printer, WatchEvent event) throws InterruptedException {
@@ -113,11 +115,9 @@ final class WatchCommand implements Subcommand {
     String key =
         Objects.requireNonNull(root).escapesKeys() ? Escapes.ofKey(event.key()) : event.key();
     if (Keys.isBinary(key) || key.indexOf('\0') >= 0) {
-      printer.note(
-          "skipped the change at index "
-              + event.index()
-              + ": KV_KEY cannot hold a key that has a zero byte or is not UTF-8; use --escape-keys");
-      return;
+      throw new UsageError(
+          "KV_KEY cannot hold a key that has a zero byte or is not UTF-8: resume with"
+              + (" --escape-keys --from " + event.index()));
     }
     Map<String, String> variables =
         Map.of(
@@ -131,6 +131,7 @@ final class WatchCommand implements Subcommand {
     byte[] value = entry == null ? new byte[0] : entry.value().toBytes();
     OptionalInt code = ChildProcess.runInShell(wanted, variables, value, printer::note);
     if (code.isPresent() && code.getAsInt() != 0) {
+      hasCommandFailed = true;
       printer.note(
           "the command exited with code " + code.getAsInt() + " for '" + event.key() + "'");
     }

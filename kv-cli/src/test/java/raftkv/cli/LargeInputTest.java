@@ -45,9 +45,9 @@ class LargeInputTest {
   @ParameterizedTest
   @ValueSource(strings = {"put k -", "txn"})
   void restOfALongBlockDoesNotRunAsCommands(String command) {
-    String line = "put a " + "v".repeat(LIMIT / 4) + "\n";
+    String block = ("# " + "v".repeat(LIMIT / 4) + "\n").repeat(6) + "put a 1\n";
 
-    assertRefused(call("shell", command + "\n" + line.repeat(6)), "longer than 4194304 bytes");
+    assertRefused(call("shell", command + "\n" + block), "longer than 4194304 bytes");
   }
 
   @Test

@@ -262,7 +262,7 @@ class LeaseAndLockTest {
 
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the command is a script for sh")
-  void watchSkipsAKeyThatTheEnvironmentCannotHold() {
+  void watchStopsAtAKeyThatTheEnvironmentCannotHold() {
     fixture.store("a\0b", KvValue.of("1"));
     fixture.store("c", KvValue.of("2"));
     Path seen = directory.resolve("seen");
@@ -270,8 +270,18 @@ class LeaseAndLockTest {
     Call call =
         fixture.call("watch", "--from", "1", "--limit", "2", "--exec", "echo $KV_KEY >> " + seen);
 
-    assertThat(call.err()).hasLineCount(1).contains("index 1", "zero byte");
-    assertThat(seen).hasContent("c");
+    assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call.err()).contains("zero byte", "--escape-keys --from 1");
+    assertThat(seen).doesNotExist();
+  }
+
+  @Test
+  void watchWithALimitFailsIfACommandHas() {
+    fixture.store("a", KvValue.of("1"));
+
+    Call call = fixture.call("watch", "--from", "1", "--limit", "1", "--exec", "exit 7");
+
+    assertThat(call.code()).isEqualTo(ExitCode.NOT_MET);
   }
 
   @Test

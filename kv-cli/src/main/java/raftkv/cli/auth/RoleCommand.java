@@ -16,6 +16,7 @@ import raftkv.cli.common.Table;
 import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
 import raftkv.client.Permission;
+import raftkv.client.ReadMode;
 
 /** Manages roles and their permissions. */
 @Command(
@@ -88,8 +89,17 @@ public final class RoleCommand implements Subcommand {
   private int grant(Invocation call) {
     call.expect("ROLE", "read|write|readwrite", "KEY");
     String role = call.argument(0);
-    Permission permission =
-        Permission.of(PermissionText.parseAccess(call.argument(1)), keys(call, 2));
+    KeyRange keys = keys(call, 2);
+    Permission permission = Permission.of(PermissionText.parseAccess(call.argument(1)), keys);
+    String key = call.argument(2);
+    if (prefix) {
+      KeyHints.refusePattern(call.context(), key, ReadMode.LINEARIZABLE);
+    } else if (to == null
+        && (key.endsWith("*") || key.endsWith("/"))
+        && !call.context().escapesKeys()) {
+      throw new UsageError(
+          "this names one key; for all keys below it, write PREFIX --prefix, without *. If you mean that key, add --escape-keys");
+    }
     return call.confirm(
         call.calls().grantPermission(role, permission),
         "granted %s on %s to role %s"
@@ -118,12 +128,6 @@ public final class RoleCommand implements Subcommand {
     }
     if (key.isEmpty() && !prefix) {
       throw new UsageError("the key is empty: add --prefix to name every key");
-    }
-    if (prefix) {
-      KeyHints.aboutPrefix(call.context(), key);
-    } else if (key.endsWith("*") || key.endsWith("/")) {
-      call.context()
-          .note("this names one key; for all keys below it, write PREFIX --prefix, without *");
     }
     return prefix ? KeyRange.prefix(key) : KeyRange.key(key);
   }

@@ -1,10 +1,11 @@
 package raftkv.cli.common;
 
 import raftkv.client.KeyRange;
+import raftkv.client.ReadMode;
 
 /**
  * Hints for people who take keys for files: a key names no folder, and a prefix has no wildcards. A
- * hint is only a note on stderr, because a key may well end in a slash or contain an asterisk.
+ * key may well end in a slash or contain an asterisk, so they apply only if no key matches.
  */
 public final class KeyHints {
   private KeyHints() {}
@@ -30,11 +31,26 @@ public final class KeyHints {
   /** Gives a hint if a prefix has matched nothing so far. */
   public static void aboutPrefix(RootCommand root, String prefix) {
     if (prefix.contains("*")) {
-      root.note(
-          "* is not a wildcard; the prefix "
-              + beforeWildcard(root, prefix)
-              + " selects all keys that start with it");
+      root.note(noWildcard(root, prefix));
     }
+  }
+
+  /**
+   * Refuses a prefix that was meant as a pattern, for a command that would succeed with an empty
+   * result. With --escape-keys, the user has said that each byte is meant.
+   */
+  public static void refusePattern(RootCommand root, String prefix, ReadMode mode) {
+    if (prefix.contains("*")
+        && !root.escapesKeys()
+        && root.client().count(prefix, mode).count() == 0) {
+      throw new UsageError(noWildcard(root, prefix) + ". For a literal *, add --escape-keys");
+    }
+  }
+
+  private static String noWildcard(RootCommand root, String prefix) {
+    return "* is not a wildcard; the prefix "
+        + beforeWildcard(root, prefix)
+        + " selects all keys that start with it";
   }
 
   /** Gives the hint for a command that takes a key or --prefix, and has found no key. */

@@ -56,14 +56,14 @@ public final class MembersCommand implements Subcommand {
       return ExitCode.UNAVAILABLE;
     }
     ResultPrinter printer = new ResultPrinter(shared);
+    boolean notAsked = shared.isPinned() || view.leaderElsewhere() != 0;
     if (!said.getFromLeader() && !printer.isJson()) {
       int leader = said.getHeader().getLeaderId();
-      boolean notAsked = shared.isPinned() || view.leaderElsewhere() != 0;
       String why = notAsked && leader != 0 ? "node " + leader + " leads" : "no leader responded";
       printer.note(why + ": this is what node " + said.getHeader().getNodeId() + " sees");
     }
     printer.printVerbatim(table(said).toString(), json(said));
-    return ExitCode.DONE;
+    return said.getFromLeader() || notAsked ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 
   private static Table table(MembersResponse said) {

@@ -175,7 +175,7 @@ public final class StatusCommand implements Subcommand {
       // The other members may run on other machines. The health report covers them.
       view = view.without(Objects::isNull);
     }
-    if (awaited != Awaited.LEADER && view.clusterConflict() != null) {
+    if (view.clusterConflict() != null) {
       return "the endpoints belong to different clusters";
     }
     if (!view.hasSettledLeader()) {

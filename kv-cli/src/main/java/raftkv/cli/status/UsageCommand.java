@@ -28,6 +28,7 @@ import raftkv.cli.common.UsageError;
 import raftkv.client.ClusterCalls;
 import raftkv.client.Keys;
 import raftkv.client.KvException;
+import raftkv.client.ReadMode;
 import raftkv.proto.kv.v1.FolderUsage;
 import raftkv.proto.kv.v1.PrefixUsageRequest;
 import raftkv.proto.kv.v1.PrefixUsageResponse;
@@ -90,10 +91,10 @@ public final class UsageCommand implements Subcommand {
             .with("folders", usage.getFoldersList().stream().map(UsageCommand::json).toList())
             .with("omitted_folders", usage.getOmittedFolders())
             .with("total", json(usage.getTotal()));
-    new ResultPrinter(shared).printVerbatim(text(usage), json);
     if (usage.getFoldersCount() == 0) {
-      KeyHints.aboutPrefix(shared, selection.get(shared));
+      KeyHints.refusePattern(shared, selection.get(shared), ReadMode.LINEARIZABLE);
     }
+    new ResultPrinter(shared).printVerbatim(text(usage), json);
     return ExitCode.DONE;
   }
 

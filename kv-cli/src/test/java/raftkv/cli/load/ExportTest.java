@@ -183,7 +183,10 @@ class ExportTest {
 
     Call list = fixture.call("list");
 
-    assertThat(list.code()).isZero();
+    assertThat(list.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(fixture.call("list", "-o", "raw").code()).isZero();
+    assertThat(fixture.call("list", "--keys").code()).isZero();
+    assertThat(fixture.call("list", "l").code()).isZero();
     assertThat(list.out()).isEqualTo("k\ttwo\nlines\nl\tC:\\temp\n");
     assertThat(list.err()).contains("with newlines: 1", "backslashes", ": 1;", "kv-cli export");
     assertThat(fixture.call("list", "-o", "json").err()).isEmpty();

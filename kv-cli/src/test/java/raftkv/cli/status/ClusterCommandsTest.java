@@ -268,6 +268,15 @@ class ClusterCommandsTest {
   }
 
   @Test
+  void membersFailIfNoLeaderResponds() {
+    fixture.cluster().node(1).stop();
+
+    Call members = fixture.timeOutAfter("no leader responded", "members");
+
+    assertThat(members.code()).isEqualTo(3);
+  }
+
+  @Test
   void transferNamesTheNewLeader() {
     Call transfer = fixture.call("transfer", "3");
 

@@ -68,6 +68,8 @@ class HealthReportTest {
     assertThat(status.err())
         .contains("different clusters", fixture.cluster().node(3).endpoint() + " to ffff");
     assertThat(wait.code()).isEqualTo(ExitCode.UNAVAILABLE);
+    assertThat(fixture.timeOutAfter("waiting: the endpoints belong", "status --wait leader").code())
+        .isEqualTo(ExitCode.UNAVAILABLE);
   }
 
   @Test
