@@ -77,8 +77,9 @@ release-%-tests: $(built); long_$*_tests -Dtest.groups=release -Dtest.excluded.g
 exhaustive: $(built); exhaustive_tests
 
 ## endurance   kills, lost disks, archives and full disks, for minutes each
-endurance: kill-run wipe-run archive-run libraries-run recovery-run
+endurance: kill-run lock-run wipe-run archive-run libraries-run recovery-run
 kill-run: $(built); process_test KillRunIT -Dkills=50
+lock-run: $(built); process_test LockCommandIT -Dkills=50
 wipe-run: $(built); process_test WipeRunIT -Dwipes=20
 archive-run: $(built); process_test ArchiveRunIT -Drounds=10
 libraries-run: $(built); process_test ClientsRunIT -Drun.seconds=300 -Dlock.seconds=4
@@ -127,13 +128,14 @@ upgrade-evicted: $(built) older-releases; upgrade b82c7787
 upgrade-advertise upgrade-tls: upgrade-%: $(built) older-releases; upgrade --$*
 upgrade-full-%: $(built) older-releases newest-release; upgrade --full $*
 
-## programs    etcd, Kubernetes, Patroni, S3, the Helm chart and every supported Spring Boot
+## programs    etcd, Kubernetes, Patroni, nginx, S3, the Helm chart and every supported Spring Boot
 scripts = s3 s3-outage s3-refusals s3-manual s3-release s3-history helm
-programs: $(scripts) differential control-plane patroni s3-from-etcd s3-weeks-minio s3-weeks-seaweedfs spring-demo spring-versions
+programs: $(scripts) differential control-plane patroni nginx s3-from-etcd s3-weeks-minio s3-weeks-seaweedfs spring-demo spring-versions
 $(scripts): $(built); e2e/$@
 differential: $(built); e2e/differential --programs 1000
 control-plane: $(built); demo/kubernetes.sh --megabytes 100
 patroni: $(built) patroni-programs; with_postgres demo/patroni.sh --from-etcd --kills 3
+nginx: $(built); from_debian nginx=nginx; process_test NginxRun
 s3-from-etcd: $(built); e2e/s3 --from-etcd
 s3-weeks-%: $(built); e2e/s3-weeks $*
 spring-demo: $(built); demo/spring.sh

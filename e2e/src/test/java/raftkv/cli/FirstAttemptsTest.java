@@ -50,15 +50,18 @@ class FirstAttemptsTest {
         "del shop/*|1|kv-cli del --prefix shop/",
         "del shop/*.tmp|1|kv-cli list shop/",
         "del --prefix shop/*|1|the prefix shop/ selects",
-        "list shop/*|0|the prefix shop/ selects",
-        "count shop/*|0|the prefix shop/ selects",
-        "export shop/*|0|the prefix shop/ selects",
-        "usage shop/*|0|the prefix shop/ selects",
+        "list shop/*|2|the prefix shop/ selects",
+        "count shop/*|2|the prefix shop/ selects",
+        "export shop/*|2|the prefix shop/ selects",
+        "usage shop/*|2|the prefix shop/ selects",
         "history shop/|0|kv-cli history --prefix shop/",
         "history --prefix shop/*|0|the prefix shop/ selects",
         "revert --prefix shop/* --to 1|0|the prefix shop/ selects",
-        "watch dns/* --from 1 --limit 1|0|the prefix dns/ selects",
-        "role grant none read shop/*|1|PREFIX --prefix",
+        "watch shop/*|2|the prefix shop/ selects",
+        "role grant none read shop/*|2|PREFIX --prefix",
+        "role grant none read shop/|2|PREFIX --prefix",
+        "role grant none read shop/* --prefix|2|the prefix shop/ selects",
+        "role grant none read shop/ --escape-keys|1|role name not found",
         "get shop/a --json|2|did you mean '-o json'",
         "--json status|2|did you mean '-o json'",
         "get shop/a --raw|2|did you mean '-o raw'",
@@ -74,7 +77,15 @@ class FirstAttemptsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"get dns/*.example/", "list dns/*", "count dns/*", "list none/"})
+  @ValueSource(
+      strings = {
+        "get dns/*.example/",
+        "list dns/*",
+        "count dns/*",
+        "watch dns/* --from 1 --limit 1",
+        "count shop/* --escape-keys",
+        "list none/"
+      })
   void keysThatLookLikePatternsGetNoHint(String typed) {
     assertThat(call(typed).err()).isEmpty();
   }

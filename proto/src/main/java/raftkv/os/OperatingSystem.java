@@ -3,6 +3,7 @@ package raftkv.os;
 import java.io.Console;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -69,6 +70,32 @@ public final class OperatingSystem {
         Files.setAttribute(file, id, Files.getAttribute(model, id), LinkOption.NOFOLLOW_LINKS);
       }
     }
+  }
+
+  /** Returns the mode, owner and group, as in {@code rwxr-x---.0.33}. Not on Windows. */
+  public static String accessOf(Path path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(path))
+        + ("." + Files.getAttribute(path, "unix:uid") + "." + Files.getAttribute(path, "unix:gid"));
+  }
+
+  /**
+   * Gives a folder the mode of another, or a file that mode without {@code x}. Both get its owner
+   * and group where that is permitted. Follows no link at the path. Not on Windows.
+   */
+  public static void copyAccess(Path folder, Path path) throws IOException {
+    for (String id : List.of("unix:gid", "unix:uid")) {
+      try {
+        Files.setAttribute(path, id, Files.getAttribute(folder, id), LinkOption.NOFOLLOW_LINKS);
+      } catch (FileSystemException notPermitted) {
+        // Others still have to pass through the folder, so they gain nothing.
+      }
+    }
+    String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(folder));
+    Files.setAttribute(
+        path,
+        "posix:permissions",
+        PosixFilePermissions.fromString(Files.isDirectory(path) ? mode : mode.replace('x', '-')),
+        LinkOption.NOFOLLOW_LINKS);
   }
 
   /** Makes the names in a directory durable. */

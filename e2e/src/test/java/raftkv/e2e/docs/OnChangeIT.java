@@ -3,7 +3,9 @@ package raftkv.e2e.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -48,6 +50,69 @@ final class OnChangeIT extends ExamplesFixture {
     compactionOfAnUnseenChange();
     watch.process().destroy();
     assertThat(watch.process().onExit().join().exitValue()).isEqualTo(143);
+  }
+
+  @Test
+  void followsARestoreButNotAWipe() throws IOException {
+    addresses.useSingleNode();
+    startNode();
+    client().put("app/k", "saved");
+    shell.run("kv-cli backup saved");
+    client().put("app/k", "lost");
+    watch = shell.start(WATCH);
+    expectRun("lost");
+    endRun(0);
+
+    node.kill();
+    shell.run("mv data lost; kv-server restore saved --id 1 --data-dir data/node1");
+    startNode();
+    expectRun("saved");
+
+    // The command is still running, so the next watch starts in the new cluster without an error.
+    node.kill();
+    shell.run("mv data wiped");
+    startNode();
+    client().put("app/k", "unrelated");
+    endRun(1);
+    expectRefusal();
+  }
+
+  @Test
+  void newClusterWithAHigherIndexMustHaveKeys() throws IOException {
+    addresses.useSingleNode();
+    startNode();
+    shell.run("kv-cli backup empty");
+    client().put("app/k", "only");
+    watch = shell.start(WATCH);
+    expectRun("only");
+    endRun(0);
+
+    node.kill();
+    shell.run("mv data lost; kv-server restore empty --id 1 --data-dir data/node1");
+    startNode();
+    expectRefusal();
+  }
+
+  @Test
+  void exportsToOneFolderExcludeEachOther() throws IOException {
+    addresses.useSingleNode();
+    startNode();
+    client().put("app/k", "old");
+    shell.run("kv-cli export app/ --to conf");
+    client().put("app/k", "new");
+
+    try (var other =
+        FileChannel.open(directory.resolve("conf/..kv.lock"), StandardOpenOption.WRITE)) {
+      assertThat(other.lock().isValid()).isTrue();
+      assertThat(shell.run("kv-cli export app/ --to conf --timeout 1s 2>&1 || echo $?"))
+          .endsWith("another export is still writing it\n3\n");
+    }
+    assertThat(directory.resolve("conf/k")).hasContent("old");
+  }
+
+  private void expectRefusal() {
+    assertThat(watch.awaitOutput("another cluster")).isEqualTo(runs);
+    assertThat(watch.process().onExit().join().exitValue()).isEqualTo(5);
   }
 
   private void outageBetweenRuns() throws IOException {

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.List;
@@ -18,7 +16,7 @@ import raftkv.client.ReadMode;
 /** Follows the recipes in their order. Each runs under sh, without the test's strict options. */
 final class Recipes {
   private static final String ENVIRONMENT = "set-a-processs-environment";
-  private static final String FILE = "keep-a-file-equal-to-a-key";
+  private static final String FILE = "keep-files-equal-to-a-prefix";
   private static final String CRON = "run-a-cron-job-on-one-of-three-hosts";
   private static final String PASSWORD = "it's $(mkdir ran) \\n \"x\"";
 
@@ -39,7 +37,7 @@ final class Recipes {
     deployFromGit();
     compareAndPromote();
     environment();
-    fileFollowsKey();
+    filesFollowPrefix();
     cronJob();
     singleWorker();
     registerService();
@@ -81,24 +79,18 @@ final class Recipes {
     assertThat(directory.resolve("ran")).doesNotExist();
   }
 
-  private void fileFollowsKey() throws IOException {
-    Path file = directory.resolve("web.conf");
-    program("reload-web", "cat web.conf");
-    client.put("files/web.conf", "first\n");
+  private void filesFollowPrefix() throws IOException {
+    program("reload", "cat conf/web.conf");
+    client.put("web/web.conf", "first\n");
     Job follower = shell.start(script(FILE));
     follower.awaitOutput("first");
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-        .isEqualTo("rw-------");
 
-    var mode = PosixFilePermissions.fromString("rw-r-----");
-    Files.setPosixFilePermissions(file, mode);
-    client.put("files/web.conf", "second");
+    client.put("web/web.conf", "second");
     follower.awaitOutput("second");
-    assertThat(Files.getPosixFilePermissions(file)).isEqualTo(mode);
 
-    client.delete("files/web.conf");
+    client.delete("web/web.conf");
     assertThat(follower.awaitOutput("exited with code 1")).isEqualTo("first\nsecond");
-    assertThat(file).hasContent("second");
+    assertThat(directory.resolve("conf/web.conf")).hasContent("second");
     follower.kill();
   }
 
@@ -120,7 +112,6 @@ final class Recipes {
         .isSubsetOf("cron/report/" + before, "cron/report/" + LocalDate.now(ZoneOffset.UTC));
   }
 
-  /** The worker's last job takes longer than the default of --stop-timeout. */
   private void singleWorker() throws IOException {
     program(
         "worker",

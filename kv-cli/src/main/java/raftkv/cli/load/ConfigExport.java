@@ -5,18 +5,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.function.Consumer;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Input;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.KeyHints;
+import raftkv.cli.common.LockKeys;
 import raftkv.cli.common.Pages;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.Utf8;
 import raftkv.client.Keys;
 import raftkv.client.KvEntry;
-import raftkv.client.KvException;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
 import raftkv.client.ReadMode;
@@ -49,17 +49,7 @@ final class ConfigExport {
   }
 
   int run(ReadMode mode) {
-    if (!prefix.isEmpty() && !prefix.endsWith("/")) {
-      throw new UsageError("with --format, the prefix must end in /: use '" + prefix + "/'");
-    }
-    try {
-      read(mode);
-    } catch (KvException failure) {
-      return new FailureReporter(root).reportOnStderr("export", failure);
-    }
-    if (lines.isEmpty()) {
-      root.note("no keys with prefix '" + prefix + "'");
-      KeyHints.aboutPrefix(root, prefix);
+    if (!read(root, prefix, mode, this::add)) {
       return ExitCode.NOT_MET;
     }
     print(root.terminal().out());
@@ -69,12 +59,27 @@ final class ConfigExport {
     return ExitCode.DONE;
   }
 
-  private void read(ReadMode mode) {
+  /**
+   * Passes on one state of a prefix, without the keys of locks. If there is no other key, it says
+   * so and returns false.
+   */
+  static boolean read(RootCommand root, String prefix, ReadMode mode, Consumer<KvEntry> receiver) {
     PageRequest all = PageRequest.of(prefix).withSize(Pages.MAX_ENTRIES);
     Pages pages = Pages.ofOneState(root, mode, all, Long.MAX_VALUE);
+    boolean hasKeys = false;
     for (ListPage page = pages.next(); page != null; page = pages.next()) {
-      page.entries().forEach(this::add);
+      for (KvEntry entry : page.entries()) {
+        if (!LockKeys.isLockKey(entry)) {
+          hasKeys = true;
+          receiver.accept(entry);
+        }
+      }
     }
+    if (!hasKeys) {
+      root.note("no keys with prefix '" + prefix + "'");
+      KeyHints.aboutPrefix(root, prefix);
+    }
+    return hasKeys;
   }
 
   private void add(KvEntry entry) {

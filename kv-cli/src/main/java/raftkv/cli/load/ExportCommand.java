@@ -1,6 +1,7 @@
 package raftkv.cli.load;
 
 import java.io.PrintStream;
+import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -10,12 +11,14 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.KeyHints;
+import raftkv.cli.common.LockKeys;
 import raftkv.cli.common.Pages;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.ReadFlags;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
+import raftkv.cli.common.UsageError;
 import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
@@ -24,18 +27,18 @@ import raftkv.client.PageRequest;
 import raftkv.export.ExportFormat;
 
 /**
- * Writes keys and values in the format that load reads, byte for byte, or as a {@link
- * ConfigExport}.
+ * Writes keys and values in the format that load reads, byte for byte, or as a {@link ConfigExport}
+ * or a {@link FolderExport}.
  */
 @Command(
     name = "export",
     description = {
-      "Export keys and values to stdout, for 'load' or 'sync'.",
+      "Export keys and values to stdout, or as files to a folder.",
       "--output has no effect.",
     },
     footer = {
       "",
-      "Without --format, the export is lossless. It is always of one state.",
+      "An export is of one state, and leaves out the keys of locks. Without --format or --to, it is lossless.",
       "'load' rejects a truncated export. Default --timeout: 5s per page.",
     })
 public final class ExportCommand implements Subcommand {
@@ -50,6 +53,12 @@ public final class ExportCommand implements Subcommand {
       description = "env, json or properties: a configuration file, without the prefix.")
   private ConfigExport.@Nullable Syntax format;
 
+  @Option(
+      names = "--to",
+      paramLabel = "DIR",
+      description = "Write each key as a file in DIR, and replace all files at once.")
+  private @Nullable Path folder;
+
   private long index;
   private long entries;
   private long leasedEntries;
@@ -61,12 +70,29 @@ public final class ExportCommand implements Subcommand {
   }
 
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     RootCommand shared = Objects.requireNonNull(root);
     String prefix = selection.get(shared);
-    if (format != null) {
-      return new ConfigExport(shared, prefix, format).run(flags.mode());
+    if (format != null && folder != null) {
+      throw new UsageError("--format and --to cannot be combined");
     }
+    if ((format != null || folder != null) && !prefix.isEmpty() && !prefix.endsWith("/")) {
+      throw new UsageError(
+          "with --format or --to, the prefix must end in /: use '" + prefix + "/'");
+    }
+    try {
+      if (folder != null) {
+        return new FolderExport(shared, prefix).run(folder, flags.mode());
+      }
+      return format == null
+          ? exportAll(shared, prefix)
+          : new ConfigExport(shared, prefix, format).run(flags.mode());
+    } catch (KvException failure) {
+      return new FailureReporter(shared).reportOnStderr("export", failure);
+    }
+  }
+
+  private int exportAll(RootCommand shared, String prefix) {
     PrintStream out = shared.terminal().out();
     PageRequest all = new PageRequest(prefix, Pages.MAX_ENTRIES, "", PageRequest.Part.ENTRIES);
     Pages pages = Pages.ofOneState(shared, flags.mode(), all, Long.MAX_VALUE);
@@ -74,6 +100,7 @@ public final class ExportCommand implements Subcommand {
     out.println(ExportFormat.BEGIN);
     out.println(ExportFormat.mark(ExportFormat.PREFIX, Keys.toBytes(prefix)));
     try {
+      KeyHints.refusePattern(shared, prefix, flags.mode());
       for (ListPage page = pages.next(); page != null; page = pages.next()) {
         write(page, out);
         if (out.checkError()) {
@@ -90,9 +117,6 @@ public final class ExportCommand implements Subcommand {
       new ResultPrinter(shared).note(entries + " entries exported, all as of index " + index);
       warnOfLeases(new ResultPrinter(shared));
     }
-    if (entries == 0) {
-      KeyHints.aboutPrefix(shared, prefix);
-    }
     return ExitCode.DONE;
   }
 
@@ -103,7 +127,7 @@ public final class ExportCommand implements Subcommand {
               + leasedEntries
               + ", such as '"
               + firstLeasedKey
-              + "'. Once loaded they never expire, and a lock among them stays held");
+              + "'. Once loaded they never expire");
     }
   }
 
@@ -112,7 +136,13 @@ public final class ExportCommand implements Subcommand {
     for (KvEntry entry : page.entries()) {
       if (entry.leaseId() != 0) {
         out.println(ExportFormat.mark(ExportFormat.LEASED, Keys.toBytes(entry.key())));
-        firstLeasedKey = leasedEntries++ == 0 ? entry.key() : firstLeasedKey;
+      }
+      if (LockKeys.isLockKey(entry)) {
+        // Loaded without its lease, it would hold the lock forever.
+        continue;
+      }
+      if (entry.leaseId() != 0 && leasedEntries++ == 0) {
+        firstLeasedKey = entry.key();
       }
       out.println(LoadEntry.line(entry));
       entries++;
