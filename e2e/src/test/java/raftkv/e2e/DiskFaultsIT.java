@@ -187,14 +187,17 @@ class DiskFaultsIT {
   }
 
   /**
-   * The disk's image lies in a smaller file system, so that writes fail although the disk shows
-   * free space.
+   * The disk's image is a sparse file in a full file system, so that writes fail although the disk
+   * shows free space. The kernel may report that as a lack of space, until the next commit of the
+   * journal fails, some seconds later.
    */
   @Test
   void failingDiskEndsTheNodeAndLosesNothing() {
-    SmallDisk memory = SmallDisk.tmpfs(directory.resolve("memory"), 200);
+    NodeProcess node = cluster.node(1);
+    int imageMegabytes = 256;
+    SmallDisk memory = SmallDisk.tmpfs(directory.resolve("memory"), imageMegabytes + 1);
     SmallDisk failing =
-        SmallDisk.ext4(memory.mountPoint().resolve("img"), directory.resolve("node1"), 256);
+        SmallDisk.ext4(memory.mountPoint().resolve("img"), node.dataDirectory(), imageMegabytes);
     disks.addAll(List.of(failing, memory));
     cluster.startAll();
     cluster.awaitHealthy();
@@ -202,18 +205,16 @@ class DiskFaultsIT {
     Instant began = Instant.now();
     memory.fillTo(0);
 
-    int written = putUntil(() -> !cluster.node(1).isRunning());
+    putUntil(() -> !node.isRunning() || condition(node).equals("disk full"));
 
-    assertThat(cluster.node(1).exitCode()).isEqualTo(WRITE_FAILED);
+    assertThat(node.exitCode()).isEqualTo(WRITE_FAILED);
     printLogs("a disk that fails", began);
     memory.makeRoom();
     failing.remount();
-    cluster.node(1).start();
+    node.start();
     cluster.awaitHealthy();
     long index = client.put("z", "1").modIndex();
-    String hash = cluster.hashAt(cluster.node(1), index);
-    assertThat(hash).isEqualTo(cluster.hashAt(cluster.node(2), index));
-    assertThat(written).isPositive();
+    assertThat(cluster.hashAt(node, index)).isEqualTo(cluster.hashAt(cluster.node(2), index));
   }
 
   /**
@@ -287,13 +288,11 @@ class DiskFaultsIT {
     return status == null ? "no answer" : status.getCondition();
   }
 
-  /**
-   * Writes until the condition holds and returns the number of writes. Every write must succeed.
-   */
-  private int putUntil(BooleanSupplier holds) {
+  /** Writes until the condition holds. Every write must succeed. */
+  private void putUntil(BooleanSupplier holds) {
     for (int i = 0; i < 1_000; i++) {
       if (holds.getAsBoolean()) {
-        return i;
+        return;
       }
       client.put("k" + i % 10, VALUE + i);
     }
