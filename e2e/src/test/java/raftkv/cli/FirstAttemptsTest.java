@@ -54,9 +54,9 @@ class FirstAttemptsTest {
         "count shop/*|2|the prefix shop/ selects",
         "export shop/*|2|the prefix shop/ selects",
         "usage shop/*|2|the prefix shop/ selects",
-        "history shop/|0|kv-cli history --prefix shop/",
-        "history --prefix shop/*|0|the prefix shop/ selects",
-        "revert --prefix shop/* --to 1|0|the prefix shop/ selects",
+        "history shop/|1|kv-cli history --prefix shop/",
+        "history --prefix shop/*|2|the prefix shop/ selects",
+        "revert --prefix shop/* --to 1|2|the prefix shop/ selects",
         "watch shop/*|2|the prefix shop/ selects",
         "role grant none read shop/*|2|PREFIX --prefix",
         "role grant none read shop/|2|PREFIX --prefix",
@@ -71,7 +71,9 @@ class FirstAttemptsTest {
   void mistakeIsAnsweredWithWhatToType(String typed, int code, String advice) {
     Call call = call(typed);
 
-    assertThat(call.err()).contains(advice).doesNotContain("Put '--'");
+    assertThat(call.err().replace(" --endpoints " + cluster.endpoint(1), ""))
+        .contains(advice)
+        .doesNotContain("Put '--'");
     assertThat(call.code()).isEqualTo(code);
     assertThat(cluster.client().get("shop/a").entry()).isNotNull();
   }

@@ -24,12 +24,14 @@ import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.undo.UndoPrinter;
+import raftkv.client.CountResult;
 import raftkv.client.DeleteResult;
 import raftkv.client.DeletedKeys;
 import raftkv.client.KeyRange;
 import raftkv.client.KvException;
 import raftkv.client.ReadMode;
 import raftkv.client.WriteOptions;
+import raftkv.client.session.Outcome;
 
 /** Removes keys. */
 @Command(
@@ -111,20 +113,28 @@ final class DelCommand implements Subcommand {
       // In a script, this is usually a variable that is not set.
       shared.terminal().requirePerson("del --prefix ''", "--yes to delete every key");
     }
-    if (!yes && shared.terminal().needsConfirmation()) {
-      long count = shared.client().count(range, ReadMode.LINEARIZABLE).count();
-      if (count > 0 && !shared.terminal().confirm(question(begin, count))) {
-        printer.note("nothing was deleted");
-        return ExitCode.NOT_MET;
-      }
+    boolean asks = !yes && shared.terminal().needsConfirmation();
+    // After an unknown outcome, the undo needs an index from before the request.
+    CountResult before = countIfPermitted(shared, range);
+    if (asks
+        && (before == null || before.count() > 0)
+        && !shared.terminal().confirm(question(shared, begin, before))) {
+      printer.note("nothing was deleted");
+      return ExitCode.NOT_MET;
     }
     PrefixDeletion deletion = new PrefixDeletion(shared, begin, options);
     UndoPrinter undo = new UndoPrinter(shared, range);
-    AtExit interrupt = new AtExit(() -> printPartial(undo, deletion, "the interrupt"));
+    AtExit interrupt = new AtExit(() -> printUncertain(undo, deletion, before));
     try {
       deletion.run(!flags.hasId());
     } catch (KvException failure) {
-      printPartial(undo, deletion, "this failed:");
+      if (failure.outcome() != Outcome.NOT_APPLIED) {
+        printUncertain(undo, deletion, before);
+      } else if (deletion.count() > 0) {
+        undo.wroteAfter(deletion.indexBefore());
+        undo.printUndo();
+        undo.hint(deletion.count() + " keys were deleted before this failed:");
+      }
       throw failure;
     } finally {
       interrupt.forget();
@@ -132,11 +142,28 @@ final class DelCommand implements Subcommand {
     return printDeleted(printer, undo, begin, deletion);
   }
 
-  private static void printPartial(UndoPrinter undo, PrefixDeletion deletion, String end) {
-    if (deletion.count() > 0) {
-      undo.printUndo(deletion.indexBefore());
-      undo.hint(deletion.count() + " keys were deleted before " + end);
+  /** Returns null for a user who may only write. */
+  private static @Nullable CountResult countIfPermitted(RootCommand shared, KeyRange range) {
+    try {
+      return shared.client().count(range, ReadMode.LINEARIZABLE);
+    } catch (KvException failure) {
+      if (!failure.reason().equals(KvException.PERMISSION_DENIED)) {
+        throw failure;
+      }
+      return null;
     }
+  }
+
+  /** Prints the undo, but no count, because a request may have deleted more. */
+  private void printUncertain(
+      UndoPrinter undo, PrefixDeletion deletion, @Nullable CountResult before) {
+    if (deletion.count() > 0) {
+      undo.wroteAfter(deletion.indexBefore());
+    } else if (before != null && !flags.hasId()) {
+      // With an id, an earlier command may have deleted the keys before they were counted.
+      undo.wroteAfter(before.by().appliedIndex());
+    }
+    undo.printUndo();
   }
 
   private int printDeleted(
@@ -156,7 +183,8 @@ final class DelCommand implements Subcommand {
       return ExitCode.NOT_MET;
     }
     String sentence = deletion.count() + " keys deleted at index " + last.index() + duplicate;
-    printer.print(
+    undo.wroteAfter(deletion.indexBefore());
+    undo.printResult(
         deletion.steps() == 1
             ? sentence
             : deletion.count()
@@ -164,17 +192,14 @@ final class DelCommand implements Subcommand {
                 + deletion.steps()
                 + " steps, not at once, the last one at index "
                 + last.index(),
-        json.with("undo", undo.revertCommand(deletion.indexBefore())));
-    if (!printer.isJson()) {
-      undo.printUndo(deletion.indexBefore());
-    }
+        json);
     return ExitCode.DONE;
   }
 
-  private static String question(String begin, long count) {
-    String which =
-        begin.isEmpty() ? "all " + count + " keys" : count + " keys with prefix '" + begin + "'";
-    return "delete " + which + "? [y/N] ";
+  private static String question(RootCommand shared, String begin, @Nullable CountResult keys) {
+    String count = keys == null ? "keys" : keys.count() + " keys";
+    String which = begin.isEmpty() ? "all " + count : count + " with prefix '" + begin + "'";
+    return "delete " + which + shared.onCluster() + "? [y/N] ";
   }
 
   private int end(

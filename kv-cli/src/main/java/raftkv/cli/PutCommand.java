@@ -191,6 +191,7 @@ final class PutCommand implements Subcommand {
   private int putAll(RootCommand shared, Map<String, KvValue> values, WriteOptions options) {
     ResultPrinter printer = new ResultPrinter(shared);
     AtomicInteger stored = new AtomicInteger();
+    AtomicInteger unknown = new AtomicInteger();
     BulkRequests writes = new BulkRequests(BulkRequests.SMALL_RESPONSES);
     LoadUndo undo = new LoadUndo(shared, ttl != null || lease != null);
     AtExit interrupt = new AtExit(undo::print);
@@ -204,6 +205,7 @@ final class PutCommand implements Subcommand {
                     return () -> {
                       int ended = end(shared, key, () -> Futures.on(put));
                       stored.addAndGet(ended == ExitCode.DONE ? 1 : 0);
+                      unknown.addAndGet(ended == ExitCode.UNKNOWN ? 1 : 0);
                       return ended;
                     };
                   }));
@@ -212,7 +214,8 @@ final class PutCommand implements Subcommand {
       interrupt.forget();
     }
     if (!printer.isJson()) {
-      shared.terminal().out().println(stored + " of " + values.size() + " keys stored");
+      String more = unknown.get() == 0 ? "" : ", and perhaps " + unknown + " more";
+      shared.terminal().out().println(stored + " of " + values.size() + " keys stored" + more);
     }
     undo.print();
     return code;

@@ -9,6 +9,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
@@ -20,6 +21,7 @@ import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.TextLines;
+import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
@@ -50,6 +52,9 @@ final class TxnCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
   @Mixin private WriteFlags flags = new WriteFlags();
 
+  @Option(names = "--yes", description = "Allow del --prefix '', which deletes every key.")
+  private boolean yes;
+
   @Parameters(arity = "0..1", paramLabel = "FILE", description = "Default: - (stdin).")
   private String file = "-";
 
@@ -67,6 +72,10 @@ final class TxnCommand implements Subcommand {
     }
     TextLines lines = TextLines.ofCommands(new ByteArrayInputStream(bytes), "the transaction");
     Txn txn = TxnScript.parse(lines, shared::key);
+    TxnOperation wipe = TxnOperation.delete(KeyRange.all());
+    if (!yes && (txn.operations().contains(wipe) || txn.alternatives().contains(wipe))) {
+      throw new UsageError("the transaction deletes every key: add --yes if you mean that");
+    }
     try {
       return print(new ResultPrinter(shared), txn, shared.client().txn(txn, flags.options()));
     } catch (KvException failure) {

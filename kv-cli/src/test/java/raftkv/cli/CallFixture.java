@@ -47,6 +47,11 @@ public final class CallFixture implements AutoCloseable {
     return call(Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints())), args);
   }
 
+  /** How a suggested command begins, after a call with KV_ENDPOINTS. */
+  public String kvCli() {
+    return "kv-cli --endpoints " + String.join(",", cluster.endpoints());
+  }
+
   /** Runs a call that names no endpoints. The nodes stand in for the default ones. */
   public Call callWithDefaults(String... args) {
     defaultsToCluster = true;

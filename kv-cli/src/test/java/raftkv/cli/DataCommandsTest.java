@@ -37,6 +37,15 @@ class DataCommandsTest {
   }
 
   @Test
+  void putFromCountsNoUnknownOutcomeAsAFailure() {
+    fixture.stdin("a 1\n".getBytes(StandardCharsets.UTF_8));
+    fixture.cluster().node(1).next(Treatment.applyAndForget());
+
+    assertThat(fixture.call("put", "--from", "-").out())
+        .isEqualTo("0 of 1 keys stored, and perhaps 1 more\n");
+  }
+
+  @Test
   void putSaysWhereItIsStoredAndGetPrintsTheBareValue() {
     Call put = fixture.call("put", "key1", "value1");
     Call get = fixture.call("get", "key1");

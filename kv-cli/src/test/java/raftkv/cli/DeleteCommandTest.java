@@ -47,11 +47,13 @@ class DeleteCommandTest {
     Call done = fixture.interactive("del", "--prefix", "a");
 
     assertThat(refused.err())
-        .contains("delete 2 keys with prefix 'a'? [y/N]", "nothing was deleted");
+        .contains(
+            "delete 2 keys with prefix 'a' on " + fixture.cluster().endpoints().get(0),
+            "nothing was deleted");
     assertThat(refused.code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(done.out()).isEqualTo("2 keys deleted at index 4\n");
     assertThat(fixture.interactive("del", "--prefix", "b", "--yes").err())
-        .isEqualTo("kv-cli: to undo: kv-cli revert --prefix b --to 4\n");
+        .isEqualTo("kv-cli: to undo: " + fixture.kvCli() + " revert --prefix b --to 4\n");
     assertThat(fixture.call("del", "--prefix", "b").code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(fixture.call("del").code()).isEqualTo(ExitCode.USAGE);
   }
@@ -68,21 +70,42 @@ class DeleteCommandTest {
   }
 
   @Test
+  void aTransactionDeletesEveryKeyOnlyWithYes() {
+    fixture.call("put", "a", "v");
+    fixture.stdin("del --prefix \"\"".getBytes(StandardCharsets.UTF_8));
+
+    assertThat(fixture.call("txn").code()).isEqualTo(ExitCode.USAGE);
+    assertThat(fixture.call("txn", "--yes").out()).startsWith("1 keys deleted");
+  }
+
+  @Test
+  void anUnknownOutcomeHasAnUndo() {
+    fixture.call("put", "a", "v");
+    fixture.cluster().node(1).next(Treatment.answer(), Treatment.applyAndForget());
+
+    Call del = fixture.call("del", "--prefix", "a");
+
+    assertThat(del.code()).isEqualTo(ExitCode.UNKNOWN);
+    assertThat(del.err()).contains(" revert --prefix a --to 1\n").doesNotContain("keys");
+  }
+
+  @Test
   void delRemovesAPrefixInStepsIfTheKeysAreTooManyForOne(@TempDir Path directory)
       throws IOException {
     fixture.call("load", CallFixture.entries(directory, 5_200).toString());
     fixture.call("put", "b", "v");
     Treatment tooMany =
         Treatment.refuse(Refusal.of(Code.INVALID_ARGUMENT, "TOO_MANY_KEYS", "NOT_APPLIED"));
-    fixture.cluster().node(1).next(tooMany);
+    fixture.cluster().node(1).next(Treatment.answer(), tooMany);
 
     Call call = fixture.call("del", "--prefix", "key");
 
-    assertThat(call.err()).isEqualTo("kv-cli: to undo: kv-cli revert --prefix key --to 5201\n");
+    assertThat(call.err())
+        .isEqualTo("kv-cli: to undo: " + fixture.kvCli() + " revert --prefix key --to 5201\n");
     assertThat(call.out()).startsWith("5200 keys deleted in 2 steps, not at once, the last one at");
     assertThat(fixture.call("count").out()).isEqualTo("1\n");
 
-    fixture.cluster().node(1).next(tooMany);
+    fixture.cluster().node(1).next(Treatment.answer(), tooMany);
     Call identified = fixture.call("del", "--prefix", "b", "--client-id", "me", "--seq", "1");
     assertThat(identified.code()).isEqualTo(ExitCode.REFUSED);
     assertThat(identified.err()).contains("TOO_MANY_KEYS", "omit --client-id");

@@ -131,7 +131,7 @@ class ShellTest {
   @Test
   void hintKeepsTheOptionThatItsPrefixNeeds() {
     assertThat(shell("get a\\sb/\n", "--escape-keys").err())
-        .contains("kv-cli --escape-keys list 'a\\sb/'");
+        .contains(fixture.kvCli() + " --escape-keys list 'a\\sb/'");
   }
 
   @Test

@@ -30,7 +30,7 @@ class UsersTextTest {
         "put TEXT v",
         "del TEXT",
         "get TEXT/none",
-        "cas TEXT v --if-absent",
+        "cas TEXT/new v --if-absent",
         "del --prefix TEXT/none",
         "elect TEXT",
         "txn TEXT",

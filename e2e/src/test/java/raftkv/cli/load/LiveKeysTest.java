@@ -206,7 +206,8 @@ class LiveKeysTest {
   void undoIsInTheJsonAndSplitsNoCharacter() {
     Call load = call("load - -o json", "a/$(x)\ud83d\ude00 1\na/$(x)\ud83d\ude01 2\n");
 
-    assertThat(load.out()).contains("\"undo\":\"kv-cli revert --prefix 'a/$(x)' --to ");
+    assertThat(load.out())
+        .contains("\"undo\":\"kv-cli --endpoints ", " revert --prefix 'a/$(x)' --to ");
   }
 
   @Test

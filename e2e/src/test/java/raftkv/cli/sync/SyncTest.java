@@ -1,12 +1,11 @@
 package raftkv.cli.sync;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -24,16 +24,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
-import raftkv.cli.Cli;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Input;
-import raftkv.cli.common.Terminal;
 import raftkv.client.KeyRange;
 import raftkv.client.KvCache;
 import raftkv.client.KvEntry;
+import raftkv.client.Lock;
 import raftkv.client.PageRequest;
 import raftkv.client.ReadMode;
 import raftkv.client.Txn;
@@ -47,6 +48,8 @@ class SyncTest {
   private static final String SYNC = UNCONFIRMED + " --yes";
   private static final Map<String, String> BEFORE = Map.of("a", "1", "b", "2");
   private static KvCluster cluster;
+
+  @TempDir Path directory;
 
   @BeforeAll
   static void start() {
@@ -77,7 +80,7 @@ class SyncTest {
     assertThat(stored()).isEqualTo(Map.of("a", "1", "c", "3"));
     assertThat(cluster.client().get("app/a").entry()).isEqualTo(unchanged);
     assertThat(run(SYNC, "a=1\nc=3").out()).isEqualTo("nothing to sync\n");
-    run(sync.err().split("to undo: kv-cli ", 2)[1].strip(), "");
+    run(RacingCli.undoOf(sync), "");
     assertThat(stored()).isEqualTo(BEFORE);
   }
 
@@ -112,16 +115,136 @@ class SyncTest {
 
     assertThat(stored()).containsOnlyKeys("a", "held");
     assertThat(stored(cluster, "copy/")).containsOnlyKeys("a");
-    assertThat(run(SYNC, "held=y").err()).contains("--replace-leased");
-    run(SYNC + " --replace-leased", "held=y");
-    assertThat(stored()).isEqualTo(Map.of("held", "y"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"x", "y"})
+  void aLeasedKeyOfTheSourceStopsTheWholeSync(String value) {
+    run("put app/held x --ttl 1h", "");
+    String source = "a=5\nheld=" + value;
+
+    Call refused = call(SYNC, source);
+
+    assertThat(refused.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(refused.err()).contains("'app/held' has a lease", "--replace-leased");
+    assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "2", "held", "x"));
+    assertThat(run(SYNC + " --dry-run", source).err()).contains("--replace-leased");
+
+    Call sync = run(SYNC + " --replace-leased", source);
+    assertThat(stored()).isEqualTo(Map.of("a", "5", "held", value));
+    assertThat(cluster.client().get("app/held").entry().leaseId()).isZero();
+
+    Call undo = call(RacingCli.undoOf(sync), "");
+    assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "2", "held", value));
+    assertThat(undo.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(undo.err()).contains("get KEY --at");
+  }
+
+  @Test
+  void noOptionTakesALock() {
+    try (Lock lock = cluster.client().lock("app/job")) {
+      String source = lock.key().substring("app/".length()) + "=mine";
+
+      Call sync = call(SYNC.replace("env", "properties") + " --replace-leased", source);
+
+      assertThat(sync.code()).isEqualTo(ExitCode.NOT_MET);
+      assertThat(cluster.client().get(lock.key()).entry().leaseId()).isNotZero();
+      assertThat(stored()).containsAllEntriesOf(BEFORE);
+    }
+  }
+
+  @Test
+  void checkFindsAnyDriftAndWritesNothing() {
+    String check = UNCONFIRMED + " --check";
+
+    assertThat(run(check, variables(0)).out()).isEqualTo("the prefix equals the source\n");
+    assertThat(call(check, "a=1").out()).startsWith("delete\tapp/b\n");
+    for (String source : List.of("a=1", "a=1\nb=3", variables(300))) {
+      assertThat(call(check + " --yes", source).code()).isEqualTo(ExitCode.NOT_MET);
+    }
+    assertThat(stored()).isEqualTo(BEFORE);
+
+    run("put app/held x --ttl 1h", "");
+    assertThat(call(check, variables(0)).code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(call(check + " --keep", "held=x").code()).isEqualTo(ExitCode.NOT_MET);
+    run(check + " --keep", "a=1");
+  }
+
+  @Test
+  void aConfirmedPlanIsWrittenOnlyIfItIsStillThePlan() throws IOException {
+    Call stale = confirmed("a=1\nb=3", () -> cluster.client().delete("app/a"));
+
+    assertThat(stale.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(stale.out()).contains("the prefix changed while you were asked");
+    assertThat(stored()).isEqualTo(Map.of("b", "2"));
+
+    Runnable heartbeat = () -> cluster.client().putWithTtl("app/up", "1", Duration.ofHours(1));
+    assertThat(confirmed("a=1\nb=3", heartbeat).code()).isZero();
+    assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "3", "up", "1"));
+  }
+
+  @Test
+  void aKeyThatIsDeletedAfterThePlanIsWrittenByAnother() {
+    AtomicLong deleted = new AtomicLong();
+    Runnable once =
+        () -> deleted.updateAndGet(at -> at == 0 ? cluster.client().delete("app/a").index() : at);
+
+    Call sync = RacingCli.inScript(cluster, SYNC + " -o json", "a=1\nb=3", once);
+
+    assertThat(sync.code()).isZero();
+    assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "3"));
+    assertThat(sync.out().lines().filter(line -> line.contains("synced")))
+        .hasSize(2)
+        .allMatch(line -> line.contains("--to " + deleted + '"'));
+  }
+
+  @Test
+  void aSyncThatRunsOutOfPlansSaysThatItWrote() {
+    AtomicInteger plans = new AtomicInteger();
+    Runnable deleter =
+        () -> cluster.client().delete(plans.incrementAndGet() % 2 == 1 ? "app/a" : "app/b");
+
+    Call sync = RacingCli.inScript(cluster, SYNC, "a=1\nb=3", deleter);
+
+    assertThat(sync.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(sync.err()).contains("keys were written, but the prefix changed");
+    run(RacingCli.undoOf(sync), "");
+    assertThat(stored()).isEqualTo(Map.of("b", "2"));
+  }
+
+  @Test
+  void aConfirmedRevertListsOtherKeysThatChangedMeanwhile() {
+    String undo = RacingCli.undoOf(run(SYNC, "a=5\nb=2"));
+    Runnable others =
+        () -> {
+          cluster.client().put("app/b", "theirs");
+          cluster.client().putWithTtl("app/up", "1", Duration.ofHours(1));
+        };
+
+    Call revert = RacingCli.atTerminal(cluster, undo, others);
+
+    assertThat(revert.out()).startsWith("update\tapp/a\nconflict\tapp/b\n1 key reverted");
+    assertThat(revert.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "theirs", "up", "1"));
+  }
+
+  @Test
+  void theUndoReachesItsClusterFromAnotherTerminal() {
+    Call sync = run(SYNC, "c=3");
+    assertThat(sync.err()).contains("2 to delete on " + cluster.endpoint(1) + ", in one");
+
+    try (CallFixture elsewhere = new CallFixture()) {
+      assertThat(elsewhere.call(RacingCli.undoOf(sync).split(" ")).code()).isZero();
+    }
+
+    assertThat(stored()).isEqualTo(BEFORE);
   }
 
   @Test
   void twoSyncsThatOnlyDeleteLeaveOneSource() {
     AtomicInteger plans = new AtomicInteger();
     Call late =
-        call(
+        RacingCli.inScript(
             cluster,
             SYNC,
             "a=1",
@@ -141,9 +264,9 @@ class SyncTest {
     AtomicInteger plans = new AtomicInteger();
     Runnable writer = () -> cluster.client().put("app/b", "v" + plans.incrementAndGet());
 
-    assertThat(call(cluster, SYNC, "a=5", writer).code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(RacingCli.inScript(cluster, SYNC, "a=5", writer).code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "v" + SyncCommand.MAX_PLANS));
-    assertThat(call(cluster, SYNC + " --keep", "a=5", writer).code()).isZero();
+    assertThat(RacingCli.inScript(cluster, SYNC + " --keep", "a=5", writer).code()).isZero();
     assertThat(stored()).containsEntry("a", "5").containsKey("b");
   }
 
@@ -160,7 +283,7 @@ class SyncTest {
 
     run("limits --txn-ops 600", "");
     Call sync = run(SYNC, variables(900));
-    Call undo = run(sync.err().split("to undo: kv-cli ", 2)[1].strip(), "");
+    Call undo = run(RacingCli.undoOf(sync), "");
 
     assertThat(sync.out()).contains("600 keys synced at index");
     assertThat(undo.out()).contains("600 keys reverted at index");
@@ -248,7 +371,7 @@ class SyncTest {
     Set<Map<String, String>> cached = ConcurrentHashMap.newKeySet();
     AtomicInteger deploys = new AtomicInteger();
     try (KvCluster three = KvCluster.start(3)) {
-      call(three, SYNC, variables(0), () -> {});
+      RacingCli.inScript(three, SYNC, variables(0), () -> {});
       try (KvCache cache = three.client().cache("app/")) {
         cache.addListener((view, changes) -> cached.add(byName(view, "app/")));
         Runnable writer =
@@ -261,7 +384,7 @@ class SyncTest {
                     sources.get(n % sources.size()).entrySet().stream()
                         .map(Object::toString)
                         .collect(Collectors.joining("\n"));
-                Call sync = call(three, SYNC, file, () -> {});
+                Call sync = RacingCli.inScript(three, SYNC, file, () -> {});
                 assertThat(sync.code()).as(sync.err()).isIn(ExitCode.DONE, ExitCode.NOT_MET);
               }
             };
@@ -299,34 +422,12 @@ class SyncTest {
   }
 
   private static Call call(String command, String stdin) {
-    return call(cluster, command, stdin, () -> {});
+    return RacingCli.inScript(cluster, command, stdin, () -> {});
   }
 
-  /** Runs a command, and an action between each plan and its transaction. */
-  private static Call call(KvCluster at, String command, String stdin, Runnable afterPlan) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err =
-        new ByteArrayOutputStream() {
-          private int seen;
-
-          @Override
-          public void flush() {
-            String text = toString(UTF_8);
-            if (text.indexOf("in one transaction", seen) >= 0) {
-              seen = text.length();
-              afterPlan.run();
-            }
-          }
-        };
-    Terminal terminal =
-        new Terminal(
-            new PrintStream(out, true, UTF_8),
-            new PrintStream(err, true, UTF_8),
-            new ByteArrayInputStream(stdin.getBytes(UTF_8)),
-            Map.of("KV_ENDPOINTS", String.join(",", at.endpoints()), "KV_TIMEOUT", "30s"),
-            () -> false);
-    int code = new Cli(terminal).run(command.split(" "));
-    return new Call(code, ByteString.copyFrom(out.toByteArray()), err.toString(UTF_8));
+  private Call confirmed(String source, Runnable atPrompt) throws IOException {
+    Path file = Files.writeString(directory.resolve("app.env"), source);
+    return RacingCli.atTerminal(cluster, "sync app/ --from " + file, atPrompt);
   }
 
   private static Map<String, String> stored() {

@@ -16,15 +16,20 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import raftkv.cli.CallFixture;
 import raftkv.cli.common.Futures;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
+import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 import raftkv.client.Lifetime;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.WriteOptions;
+import raftkv.client.fake.FakeCluster;
+import raftkv.client.fake.Treatment;
+import raftkv.testing.KvCluster;
 
 /** The key browser in a real browser, which applies its own rules to forms, markup and scripts. */
 @Tag("long")
@@ -220,9 +225,7 @@ class ChromiumTest extends SharedBrowser {
   @Test
   void aSearchTakesItsStepsByItself() {
     for (int i = 0; i <= SearchPage.MAX_STEP_KEYS; i += 100) {
-      Stream<TxnOperation> puts =
-          IntStream.range(i, i + 100).mapToObj(k -> TxnOperation.put("hay/" + k, ""));
-      client.txn(Txn.of(puts.toArray(TxnOperation[]::new)));
+      putAll("hay/", i, i + 100, "");
     }
     client.put("hay/!needle", "");
     client.put("hay/~needle", "");
@@ -331,6 +334,121 @@ class ChromiumTest extends SharedBrowser {
     assertThat(value("undo/b")).isEqualTo("too");
   }
 
+  private static long putAll(String prefix, int from, int to, String value) {
+    Stream<TxnOperation> puts =
+        IntStream.range(from, to).mapToObj(k -> TxnOperation.put(prefix + k, value));
+    return client.txn(Txn.of(puts.toArray(TxnOperation[]::new))).index();
+  }
+
+  @Test
+  void aFoldersRevertListsWhatChangedAfterItsPreview() {
+    putAll("mix/", 0, 12, "good");
+    putAll("mix/", 0, 12, "bad");
+    open("history?prefix=mix/");
+    tab.click("Revert to before this…");
+    tab.awaitText("12 to update");
+    client.put("mix/theirs", "deployed");
+    client.putWithTtl("mix/heartbeat", "up", Duration.ofHours(1));
+
+    tab.click("Revert 12 keys");
+
+    tab.awaitText("1 key changed after the preview", "mix/theirs", "Reverted 12 keys");
+    assertThat(tab.evaluate("!!document.querySelector('main .notice.good')")).isEqualTo("false");
+    assertThat(value("mix/11")).isEqualTo("good");
+    tab.click("Preview again");
+    tab.click("Revert 1 key");
+    tab.awaitValue("document.querySelector('main .notice.good')?.innerText", "Reverted 1 key");
+  }
+
+  @Test
+  void theHistoryShowsAHugeWriteAtOnceAndLinksToAllItsKeys() {
+    for (int i = 1_000; i < 8_680; i += 128) {
+      putAll("huge/", i, i + 128, "v");
+    }
+    long index = client.deleteRange(KeyRange.prefix("huge/")).index();
+    IntStream.range(0, 200)
+        .mapToObj(i -> client.async().put("quiet", KvValue.of("v")))
+        .toList()
+        .forEach(Futures::on);
+
+    open("history?prefix=huge/");
+
+    assertThat(tab.evaluate("document.querySelector('main').innerText")).contains("Index " + index);
+    tab.click("and at least 1,998 more keys");
+    tab.awaitText("huge/1000", "huge/1049");
+    tab.click("and at least 1,951 more keys");
+    tab.awaitText("huge/1050", "huge/1099");
+    open("history?prefix=huge/&skip=7650&index=" + index);
+    tab.awaitText("huge/8650", "huge/8679");
+    assertThat(tab.evaluate("document.querySelector('main').innerText")).doesNotContain("more key");
+  }
+
+  @Test
+  void goOpensTheHistoryOfADeletedKeyOrFolder() {
+    client.put("gone/db", "precious");
+    client.delete("gone/db");
+    for (String name : List.of("gone/db", "gone/")) {
+      open("locks");
+      tab.type("[name=to]", name);
+
+      tab.pressToLeave("Enter");
+
+      tab.awaitText("deleted", "precious", "Revert to before this…");
+    }
+  }
+
+  @Test
+  void onAFullStoreAPreviewKeepsItsPromise() throws IOException {
+    try (KvCluster full = Visitor.patientCluster().nodes(1).start();
+        Visitor other = new Visitor(full.client());
+        CallFixture cli = new CallFixture()) {
+      full.client().put("app/config", "good");
+      full.client()
+          .txn(
+              Txn.of(
+                  TxnOperation.put("app/config", "bad"),
+                  TxnOperation.put("app/junk", "x".repeat(1 << 20))));
+      cli.call(Map.of("KV_ENDPOINTS", full.endpoint(1)), "limits", "--data-quota", "1MiB");
+      tab.open(other.root + "history?prefix=app/");
+      tab.click("Revert to before this…");
+      tab.awaitText("in one transaction");
+
+      tab.click("Revert 2 keys");
+
+      tab.awaitText("STORE_FULL", "Nothing was changed");
+      assertThat(full.client().get("app/junk").found()).isTrue();
+      tab.click("Delete first, to make room…");
+      tab.awaitText("not atomic");
+      tab.click("Revert 2 keys");
+      tab.awaitText("Reverted 2 keys");
+      assertThat(full.client().get("app/config").entry().value().toText()).isEqualTo("good");
+      open("locks");
+    }
+  }
+
+  @Test
+  void anUnknownOutcomeHasAnUndoAndNoCount() throws IOException {
+    try (FakeCluster fake = new FakeCluster();
+        KvClient scripted = KvClient.connect(fake.config());
+        Visitor other = new Visitor(scripted)) {
+      scripted.put("app/a", "precious");
+      tab.open(other.post("plan", "prefix=app/&delete=all").finished().address.toString());
+      fake.node(1).next(Treatment.applyAndForget());
+
+      tab.click("Delete 1 key");
+
+      tab.awaitText("The write may have been applied");
+      assertThat(tab.evaluate("document.querySelector('main').innerText"))
+          .doesNotContain("Deleted", "Nothing");
+      assertThat(scripted.get("app/a").found()).isFalse();
+      tab.click("Undo…");
+      tab.click("Revert 1 key");
+      tab.awaitText("Reverted 1 key");
+      assertThat(scripted.get("app/a").found()).isTrue();
+      open("locks");
+    }
+  }
+
   @Test
   void noPageIsWiderThanAPhone() {
     String key = "wide/" + "k".repeat(300);
@@ -344,6 +462,7 @@ class ChromiumTest extends SharedBrowser {
             "key?view=hex&key=" + key,
             "edit?key=" + key,
             "history?key=" + key,
+            "history?prefix=wide/",
             "search?to=kkk")) {
       open(page);
       assertThat(tab.evaluate("document.documentElement.scrollWidth <= 360"))

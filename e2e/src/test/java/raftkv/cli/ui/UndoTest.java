@@ -84,7 +84,8 @@ class UndoTest extends SharedBrowser {
   @Test
   void aLeasedKeyIsSkippedAndACompactedWriteIsRefused() {
     long leased = client.putWithTtl("leased", "v", Duration.ofHours(1)).modIndex();
-    assertThat(undo(leased).text()).contains("Nothing to revert", "Skipping 1 key with a lease");
+    assertThat(undo(leased).text())
+        .contains("All differences are skipped", "Skipping 1 key with a lease");
 
     client.put("compacted", "old");
     long index = client.put("compacted", "new").modIndex();

@@ -153,9 +153,17 @@ final class Shell implements AutoCloseable {
     for (String message : shown.lines().filter(line -> line.startsWith("kv-cli: ")).toList()) {
       // A slow run may print further messages.
       Stream<String> same =
-          job.errors().lines().filter(line -> blurred(line).equals(blurred(message)));
+          asWithDefaults(job.errors())
+              .lines()
+              .filter(line -> blurred(line).equals(blurred(message)));
       compare(command, same.findFirst().orElse(job.errors()), message);
     }
+  }
+
+  /** KV_ENDPOINTS stands in for the reader's default endpoints, which messages do not name. */
+  private String asWithDefaults(String messages) {
+    String endpoints = String.join(",", addresses.founders());
+    return messages.replace(" --endpoints " + endpoints, "").replace(" on " + endpoints, "");
   }
 
   /** Compares output, and remembers its numbers for later commands, as a reader would. */

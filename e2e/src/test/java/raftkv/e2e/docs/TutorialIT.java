@@ -31,7 +31,8 @@ final class TutorialIT extends ExamplesFixture {
       new Block("a node", "kv-server --id 1 --port 9001 --peers 9001,9002,9003");
 
   private static final String FORGET = "kv-cli forget-client-ids";
-  private static final Pattern UNDO = Pattern.compile("kv-cli revert --prefix (\\S+) --to (\\d+)");
+  private static final Pattern UNDO =
+      Pattern.compile("kv-cli --endpoints \\S+ revert --prefix (\\S+) --to (\\d+)");
 
   /** What the cluster has been through when the reader begins. */
   enum Past {

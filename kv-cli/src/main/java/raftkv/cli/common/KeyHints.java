@@ -1,6 +1,5 @@
 package raftkv.cli.common;
 
-import raftkv.client.KeyRange;
 import raftkv.client.ReadMode;
 
 /**
@@ -51,15 +50,6 @@ public final class KeyHints {
     return "* is not a wildcard; the prefix "
         + beforeWildcard(root, prefix)
         + " selects all keys that start with it";
-  }
-
-  /** Gives the hint for a command that takes a key or --prefix, and has found no key. */
-  public static void about(RootCommand root, KeyRange keys, String command) {
-    if (keys instanceof KeyRange.Key one) {
-      aboutKey(root, one.key(), command + " --prefix");
-    } else {
-      aboutPrefix(root, CommandText.keyOrPrefix(keys));
-    }
   }
 
   private static String beforeWildcard(RootCommand root, String text) {

@@ -166,7 +166,8 @@ public final class RootCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the options for the cluster and the user that were typed, by their names. A shell
+   * Returns the options for the cluster and the user that were typed, by their names. Endpoints
+   * from the environment count too, since a command may be pasted into another terminal. A shell
    * passes its own on to its commands under the same names, as if they were variables.
    */
   Map<String, String> connectionOptions() {
@@ -181,6 +182,9 @@ public final class RootCommand implements Callable<Integer> {
       if (value != null) {
         options.put(name, value);
       }
+    }
+    if (endpoints != null && !options.containsKey("--port")) {
+      options.putIfAbsent("--endpoints", String.join(",", endpoints));
     }
     return options;
   }
@@ -276,6 +280,11 @@ public final class RootCommand implements Callable<Integer> {
 
   public boolean usesDefaultEndpoints() {
     return endpoints == null && port == null;
+  }
+
+  /** Returns " on " and the endpoints, to end a summary of changes; empty for the default ones. */
+  public String onCluster() {
+    return usesDefaultEndpoints() ? "" : " on " + String.join(",", chosenEndpoints());
   }
 
   public boolean isPinned() {

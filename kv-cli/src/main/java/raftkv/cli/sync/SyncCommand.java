@@ -10,6 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ClusterLimits;
+import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.RootCommand;
@@ -20,6 +21,7 @@ import raftkv.cli.undo.PlanFlags;
 import raftkv.cli.undo.PlanRun;
 import raftkv.cli.undo.PlanRun.Verb;
 import raftkv.cli.undo.RevertPlan;
+import raftkv.cli.undo.UndoPrinter;
 import raftkv.client.CountResult;
 import raftkv.client.KeyRange;
 import raftkv.client.ReadMode;
@@ -35,7 +37,7 @@ import raftkv.proto.kv.v1.AdjustableLimits;
     customSynopsis = "kv-cli sync [options] PREFIX/ --from SOURCE",
     footer = {
       "",
-      "Keys that the source lacks are deleted. Keys with a lease or TTL are skipped. Nested names"
+      "Keys that the source lacks are deleted. Keys with a lease or TTL are skipped; if the source has one, nothing is written (exit code 1). Nested names"
           + " are joined with /, and values stay as written. If the source is invalid or empty,"
           + " nothing is written (exit code 2).",
     })
@@ -56,6 +58,9 @@ public final class SyncCommand implements Subcommand {
       description = "Use several transactions if one is not enough. Readers may see a mixture.")
   private boolean nonAtomic;
 
+  @Option(names = "--check", description = "Write nothing, and exit with 1 if the prefix differs.")
+  private boolean check;
+
   @Override
   public boolean changesCluster() {
     return !flags.isDryRun();
@@ -71,21 +76,16 @@ public final class SyncCommand implements Subcommand {
               + (prefix.isEmpty() ? "app" : prefix)
               + "/'");
     }
+    if (check) {
+      flags.makeDryRun();
+    }
     flags.checkSource(from.name(), shared.terminal());
     if (!flags.isConfirmed() && !flags.isDryRun()) {
       shared.terminal().requirePerson("sync", "--yes, or --dry-run to see the changes");
     }
     Source source = from.read(shared.terminal().in(), prefix, entryLimits(shared), shared::note);
     try {
-      for (int plans = 1; ; plans++) {
-        OptionalInt code =
-            attempt(shared, prefix, source, flags.isConfirmed() && plans < MAX_PLANS);
-        if (code.isPresent()) {
-          return code.getAsInt();
-        }
-        shared.terminal().out().flush();
-        shared.note("another client has written first: planning again");
-      }
+      return new Run(shared, prefix, source).run();
     } catch (UncheckedIOException e) {
       return PlanRun.reportTemporaryFile(shared, Verb.SYNC, e);
     }
@@ -98,34 +98,101 @@ public final class SyncCommand implements Subcommand {
         : LoadEntry.Limits.LARGEST;
   }
 
-  /** Returns the exit code, or nothing if a new plan is needed. */
-  private OptionalInt attempt(
-      RootCommand shared, String prefix, Source source, boolean mayPlanAgain) throws IOException {
-    KeyRange keys = KeyRange.prefix(prefix);
-    try (RevertPlan plan = flags.newPlan(shared.terminal())) {
+  /** One sync, which may take several plans. ADR 140 explains when. */
+  private final class Run {
+    private final RootCommand shared;
+    private final String prefix;
+    private final KeyRange keys;
+    private final Source source;
+    private final UndoPrinter printer;
+
+    Run(RootCommand shared, String prefix, Source source) {
+      this.shared = shared;
+      this.prefix = prefix;
+      this.keys = KeyRange.prefix(prefix);
+      this.source = source;
+      this.printer = new UndoPrinter(shared, keys);
+    }
+
+    int run() throws IOException {
+      OptionalInt code = OptionalInt.empty();
+      for (int plans = 1; code.isEmpty(); plans++) {
+        try (RevertPlan plan = flags.newPlan(shared.terminal())) {
+          code = attempt(plan, plans < MAX_PLANS);
+        }
+      }
+      return code.getAsInt();
+    }
+
+    /** Returns the exit code, or nothing if a new plan is needed. */
+    private OptionalInt attempt(RevertPlan plan, boolean mayPlanAgain) throws IOException {
+      PlanRun steps = fill(plan);
+      boolean isTooLarge = !nonAtomic && !check && !plan.isAtomic();
+      if (!isTooLarge || flags.isDryRun()) {
+        steps.list();
+      }
+      if (isTooLarge) {
+        return OptionalInt.of(refuseSize(plan, steps));
+      }
+      steps.describe("source");
+      if (flags.isDryRun() || plan.writes() == 0 || plan.blockedKey() != null) {
+        return OptionalInt.of(endUnwritten(plan, steps));
+      }
+      return flags.isConfirmed()
+          ? write(steps, mayPlanAgain)
+          : OptionalInt.of(steps.confirm() ? writeIfUnchanged(plan) : ExitCode.NOT_MET);
+    }
+
+    private PlanRun fill(RevertPlan plan) throws IOException {
       CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
       if (keep) {
         plan.keepOtherKeys();
       } else {
         plan.guardPrefix(prefix, now.by().appliedIndex());
       }
-      PlanRun steps = new PlanRun(shared, Verb.SYNC, keys, plan, flags, new Json());
-      steps.compare(now, source.state(), source.size());
-      boolean isRefused = !nonAtomic && !plan.isAtomic();
-      if (!isRefused || flags.isDryRun()) {
-        steps.list();
-      }
-      if (isRefused) {
-        shared.terminal().out().flush();
-        throw new UsageError(
-            ("the sync does not fit one transaction; " + plan.exceededLimit())
-                + ", or add --non-atomic (nothing was changed)");
-      }
       if (!nonAtomic) {
         plan.neverSplit();
       }
-      steps.describe("source");
-      return steps.confirmAndWrite(mayPlanAgain);
+      PlanRun steps = new PlanRun(shared, Verb.SYNC, printer, plan, flags, new Json());
+      steps.compare(now, source.state(), source.size());
+      return steps;
+    }
+
+    private int refuseSize(RevertPlan plan, PlanRun steps) {
+      String problem =
+          "the sync does not fit one transaction; "
+              + plan.exceededLimit()
+              + ", or add --non-atomic";
+      if (printer.hasWritten()) {
+        return steps.end(problem, ExitCode.NOT_MET);
+      }
+      shared.terminal().out().flush();
+      throw new UsageError(problem + " (nothing was changed)");
+    }
+
+    private int endUnwritten(RevertPlan plan, PlanRun steps) {
+      if (check) {
+        return plan.writes() + plan.count(RevertPlan.Action.SKIP) == 0
+            ? steps.end("the prefix equals the source", ExitCode.DONE)
+            : steps.end("the prefix differs from the source", ExitCode.NOT_MET);
+      }
+      return flags.isDryRun() || plan.blockedKey() == null
+          ? steps.endUnwritten()
+          : steps.end("nothing was synced", ExitCode.NOT_MET);
+    }
+
+    private int writeIfUnchanged(RevertPlan confirmed) throws IOException {
+      try (RevertPlan plan = flags.newPlan(shared.terminal())) {
+        PlanRun steps = fill(plan);
+        return plan.isSameAs(confirmed)
+            ? write(steps, false).orElseThrow()
+            : steps.end(
+                "nothing was synced: the prefix changed while you were asked", ExitCode.NOT_MET);
+      }
+    }
+
+    private OptionalInt write(PlanRun steps, boolean mayPlanAgain) {
+      return steps.write(revert -> revert.compareResult(keys, source.state()), mayPlanAgain);
     }
   }
 }

@@ -79,13 +79,15 @@ final class FolderPage {
 
   /**
    * Opens a key if nothing else starts with the typed text, else lists the prefix. If no key starts
-   * with it, it searches for the text.
+   * with it, it opens the history of such a key or folder, or else searches for the text.
    */
-  static Reply jump(Store store, Form query) {
+  static Reply jump(Store store, Form query) throws InterruptedException {
     Place prefix = Place.prefix(query.escapedKey("to"));
     Store.Scope scope = store.mayRead(prefix.span()) ? store.scope(prefix.span()) : null;
     if (scope == null || scope.count() == 0) {
-      return Reply.redirect(SearchPage.link(prefix.name()));
+      Place gone = new Place(prefix.name(), !prefix.name().endsWith("/"));
+      boolean hasHistory = !gone.name().isEmpty() && HistoryPage.exists(store, gone);
+      return Reply.redirect(hasHistory ? gone.link("history") : SearchPage.link(prefix.name()));
     }
     boolean isKey =
         scope.count() == 1

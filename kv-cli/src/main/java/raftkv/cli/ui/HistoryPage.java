@@ -22,7 +22,8 @@ import raftkv.html.Units;
  * The changes of a key or prefix, newest first.
  *
  * <p>The cluster sends history only oldest first, so the page reads windows of indexes, going back.
- * A window grows while it finds little, and shrinks if it holds more than a page should read.
+ * A window grows while it finds little, and shrinks if it holds more than a page should read. With
+ * {@code index}, it lists the keys of one write instead.
  */
 final class HistoryPage {
   static final int WRITES = 20;
@@ -55,6 +56,11 @@ final class HistoryPage {
   private final Store store;
   private final Place place;
   private final long before;
+
+  /** The one write to show, or 0; and how many of its keys earlier pages have shown. */
+  private final long only;
+
+  private final long skipped;
   private final TreeMap<Long, Write> writes = new TreeMap<>();
 
   /** The oldest index that the cluster has, as far as known. */
@@ -63,7 +69,21 @@ final class HistoryPage {
   HistoryPage(Store store, Form query) {
     this.store = store;
     place = Place.ofQuery(query);
-    before = query.number("before");
+    only = query.number("index");
+    skipped = only == 0 ? 0 : query.number("skip");
+    before = only == 0 ? query.number("before") : only + 1;
+  }
+
+  /** Whether the history has a change of a place that the user may read. */
+  static boolean exists(Store store, Place place) throws InterruptedException {
+    if (!store.mayRead(place.span())) {
+      return false;
+    }
+    Store.Scope scope = store.scope(place.span());
+    KeyRange keys = scope.spans().get(0).keys();
+    try (Changes changes = new Changes(store.client(), keys, WatchOptions.from(1), scope.index())) {
+      return changes.next() != null;
+    }
   }
 
   static String pollLink(Place place, Store.Scope scope) {
@@ -136,25 +156,25 @@ final class HistoryPage {
   private long search(List<Span> spans, long newest) throws InterruptedException {
     BooleanSupplier isLate = Store.deadline();
     long last = newest;
-    long width = FIRST_WINDOW;
+    long width = only == 0 ? FIRST_WINDOW : 1;
     long crowded = 0;
-    while (last >= oldest && writes.size() < WRITES && (last == newest || !isLate.getAsBoolean())) {
+    // Until a write is found, each window grows, or ends at one that is known.
+    while (last >= Math.max(oldest, only)
+        && writes.size() < WRITES
+        && (writes.isEmpty() || !isLate.getAsBoolean())) {
       long first = Math.max(oldest, last - width + 1);
       TreeMap<Long, Write> found = new TreeMap<>();
       long stoppedAt = read(spans, first, last, found);
       first = Math.max(first, oldest);
       if (stoppedAt > 0 && first < last) {
         crowded = stoppedAt;
-        width = Math.max(1, (stoppedAt - first) / 2);
+        width = Math.max(1, Math.min((stoppedAt - first) / 2, last - stoppedAt));
         continue;
       }
       keep(found);
       last = first - 1;
-      // Approaches a crowded part by halves.
-      width =
-          Math.min(
-              width * GROWTH,
-              crowded > 0 && last > crowded ? Math.max(width, (last - crowded) / 2) : last);
+      // Stops short of a crowded index, which then gets a window of its own.
+      width = Math.max(1, Math.min(width * GROWTH, last < crowded ? last : last - crowded));
     }
     return writes.size() == WRITES ? writes.firstKey() - 1 : last;
   }
@@ -171,7 +191,10 @@ final class HistoryPage {
         oldest = changes.firstIndex() > first ? changes.firstIndex() : oldest;
         for (; event != null; event = changes.next()) {
           Write write = found.computeIfAbsent(event.index(), index -> new Write());
-          if (write.keys++ < KEYS_PER_WRITE) {
+          if (write.keys++ < skipped) {
+            continue;
+          }
+          if (write.events.size() < (only == 0 ? KEYS_PER_WRITE : FolderPage.ROWS)) {
             write.events.add(event);
           }
           bytes += bytesOf(event);
@@ -227,13 +250,14 @@ final class HistoryPage {
     html.add("span", "dim", time(times.around(index))).end();
     if (!store.isReadOnly() && index > 1) {
       String name = Page.shown(place.name());
-      if (place.isKey()) {
-        page.post(
-            "small", "Revert to before this…", "plan", "key", name, "to", Long.toString(index - 1));
-      } else {
+      html.open("div", "actions");
+      if (!place.isKey()) {
         page.post(
             "small", "Undo this write…", "plan", "prefix", name, "undo", Long.toString(index));
       }
+      String to = Long.toString(index - 1);
+      page.post("small", "Revert to before this…", "plan", place.field(), name, "to", to);
+      html.end();
     }
     html.end();
     for (Change change : write.changes) {
@@ -241,11 +265,21 @@ final class HistoryPage {
       html.add("a", "row", Page.brief(change.key), "href", Place.key(change.key).link()).end();
       Secrets.mask(html, change.key, () -> change.diff.addTo(html));
     }
-    long more = write.keys - write.changes.size();
-    if (more > 0) {
-      html.add("p", "dim", (write.isCut ? "and at least " : "and ") + Page.count(more, "more key"));
-    }
+    addRest(html, index, write);
     html.end();
+  }
+
+  private void addRest(Html html, long index, Write write) {
+    long shown = skipped + write.changes.size();
+    long more = write.keys - shown;
+    if (more > 0 || (write.isCut && !place.isKey())) {
+      String count = (write.isCut ? "and at least " : "and ") + Page.count(more, "more key");
+      String skip = only == 0 ? "" : Long.toString(shown);
+      String link = place.link("history", "index", Long.toString(index), "skip", skip);
+      html.open("p", "")
+          .add("a", "", more > 0 ? count : "and perhaps more keys", "href", link)
+          .end();
+    }
   }
 
   private static String time(Timeline.Bounds bounds) {

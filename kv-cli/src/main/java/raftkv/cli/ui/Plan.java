@@ -16,7 +16,6 @@ import raftkv.cli.undo.Revert;
 import raftkv.cli.undo.RevertPlan;
 import raftkv.cli.undo.RevertPlan.Action;
 import raftkv.client.KvException;
-import raftkv.client.session.Outcome;
 import raftkv.html.Tone;
 
 /**
@@ -72,6 +71,7 @@ final class Plan {
       Store.Scope scope,
       long target,
       @Nullable Undo undo,
+      boolean deletesFirst,
       Path temporary) {
     this.store = store;
     this.place = place;
@@ -79,6 +79,11 @@ final class Plan {
     this.target = target;
     this.undo = undo;
     changes = new RevertPlan(temporary, true);
+    // What the preview says about atomicity must hold.
+    changes.neverSplit();
+    if (deletesFirst) {
+      changes.alwaysSplit();
+    }
   }
 
   void compare() {
@@ -142,6 +147,12 @@ final class Plan {
         Phase.ENDED,
         () -> {
           started.run(this::advance);
+          // An undo promises nothing about other keys.
+          if (started.isComplete() && undo == null) {
+            for (Span span : scope.spans()) {
+              started.findChangesSince(span.keys(), scope.index());
+            }
+          }
           return null;
         });
   }
@@ -235,8 +246,10 @@ final class Plan {
     long skipped = changes.count(Action.SKIP);
     if (writes == 0) {
       page.notice(
-          Tone.NEUTRAL,
-          "Nothing to " + verb.toLowerCase(Locale.ROOT),
+          skipped > 0 ? Tone.WARNING : Tone.NEUTRAL,
+          skipped > 0
+              ? "All differences are skipped"
+              : "Nothing to " + verb.toLowerCase(Locale.ROOT),
           skipped > 0 || target == 0
               ? ""
               : scope.limit("The state is the same as at index " + target));
@@ -249,7 +262,7 @@ final class Plan {
       String how =
           changes.isAtomic()
               ? ", in one transaction."
-              : ". This takes several transactions, so it is not atomic.";
+              : ". This takes several transactions, deletes first, so it is not atomic.";
       page.notice(Tone.WARNING, question(), counts + how);
     }
     addOmissions(page, skipped);
@@ -307,7 +320,13 @@ final class Plan {
   }
 
   private void addFailure(Page page) {
-    if (failure instanceof KvException refused && refused.reason().equals(KvException.COMPACTED)) {
+    if (failure != null && revert != null && revert.isComplete()) {
+      page.problem(
+          409,
+          "Other keys may have changed after the preview",
+          "That could not be checked. Preview again to see them.");
+    } else if (failure instanceof KvException refused
+        && refused.reason().equals(KvException.COMPACTED)) {
       page.problem(
           410,
           "That state has been compacted",
@@ -325,7 +344,8 @@ final class Plan {
   private void addResult(Page page) {
     long written = revert == null ? 0 : revert.written();
     long conflicting = revert == null ? 0 : revert.conflicts();
-    boolean isComplete = written == changes.writes() && revert != null;
+    boolean isComplete =
+        revert != null && revert.isComplete() && conflicting == 0 && failure == null;
     addFailure(page);
     if (conflicting > 0) {
       page.problem(
@@ -336,12 +356,15 @@ final class Plan {
               + (conflicting > conflicts.size() ? ", …" : ""));
     }
     String done = (isDeletion() ? "Deleted " : "Reverted ") + Page.count(written, "key");
-    boolean isUncertain =
-        failure instanceof KvException refused && refused.outcome() != Outcome.NOT_APPLIED;
-    page.notice(
-        isComplete ? Tone.GOOD : Tone.NEUTRAL,
-        written == 0 && !isUncertain ? "Nothing was changed" : done,
-        isCancelled && !isComplete ? "It was stopped." : "");
+    if (revert == null || !revert.isUncertain()) {
+      page.notice(
+          isComplete && !changes.skipsPermanentKey() ? Tone.GOOD : Tone.NEUTRAL,
+          written == 0 ? "Nothing was changed" : done,
+          isCancelled && !isComplete ? "It was stopped." : "");
+    }
+    if (written > 0) {
+      addOmissions(page, changes.count(Action.SKIP));
+    }
     addNextSteps(page, isComplete);
   }
 
@@ -353,8 +376,25 @@ final class Plan {
       String field = undo != null ? "undo" : target == 0 ? "delete" : "to";
       String goal = undo != null ? undo.field() : Long.toString(target);
       page.post("", "Preview again", "plan", place.field(), name, field, goal);
+      if (revert != null
+          && failure instanceof KvException refused
+          && revert.deletesMayHelp(refused)) {
+        page.post(
+            "",
+            "Delete first, to make room…",
+            "plan",
+            place.field(),
+            name,
+            field,
+            goal,
+            "split",
+            "1");
+      }
     }
-    if (revert != null && revert.written() > 0) {
+    if (revert != null && revert.isUncertain()) {
+      String before = Long.toString(revert.indexBefore(scope.index()));
+      page.post("", "Undo…", "plan", place.field(), name, "to", before);
+    } else if (revert != null && revert.written() > 0) {
       page.post("", "Undo…", "plan", place.field(), name, "undo", Undo.field(revert.indexes()));
     }
     page.html.end();

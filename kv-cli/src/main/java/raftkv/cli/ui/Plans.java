@@ -56,12 +56,14 @@ final class Plans implements AutoCloseable {
   Reply create(Form form) throws InterruptedException {
     Place place = Place.ofForm(form);
     Store.Scope scope = store.scope(place.span());
+    boolean deletesFirst = form.number("split") > 0;
     if (!form.text("undo").isEmpty()) {
-      return start(place, scope, 0, new Undo(store.client(), form.text("undo"), scope.index()));
+      Undo undo = new Undo(store.client(), form.text("undo"), scope.index());
+      return start(place, scope, 0, undo, deletesFirst);
     }
     try {
       long target = form.text("delete").isEmpty() ? resolve(form.text("to").strip(), scope) : 0;
-      return start(place, scope, target, null);
+      return start(place, scope, target, null, deletesFirst);
     } catch (UsageError invalid) {
       if (!form.text("delete").isEmpty()) {
         throw invalid;
@@ -99,7 +101,7 @@ final class Plans implements AutoCloseable {
   }
 
   private synchronized Reply start(
-      Place place, Store.Scope scope, long target, @Nullable Undo undo) {
+      Place place, Store.Scope scope, long target, @Nullable Undo undo, boolean deletesFirst) {
     if (plans.values().stream().filter(Plan::isRunning).count() >= MAX_RUNNING) {
       throw new UsageError(BUSY);
     }
@@ -114,7 +116,7 @@ final class Plans implements AutoCloseable {
     }
     Plan plan;
     try {
-      plan = new Plan(store, place, scope, target, undo, temporary);
+      plan = new Plan(store, place, scope, target, undo, deletesFirst, temporary);
     } catch (UncheckedIOException e) {
       throw new UsageError(
           "Cannot write to " + temporary + ". Start kv-cli ui with another TMPDIR.");

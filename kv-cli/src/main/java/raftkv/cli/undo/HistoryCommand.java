@@ -70,18 +70,24 @@ public final class HistoryCommand implements Subcommand {
       return ExitCode.REFUSED;
     }
     WatchOptions from = WatchOptions.from(firstIndex(start, times));
+    int code = ExitCode.DONE;
     try (Changes changes =
         new Changes(
             shared.client(), keys, diff ? from.withPrevious() : from, now.by().appliedIndex())) {
       WatchEvent event = changes.next();
       if (since != null && changes.firstIndex() > from.fromIndex()) {
+        code = ExitCode.REFUSED;
         printer.hint(
             "earlier changes are missing: the history starts at index " + changes.firstIndex());
         printer.printArchiveHint(since);
       }
       if (event == null) {
+        KeyOrPrefix.refuseIfMistyped(shared, keys);
         printer.hint("no changes from index " + changes.firstIndex() + " on");
-        KeyHints.about(shared, keys, "history");
+        if (now.count() == 0 && keys instanceof KeyRange.Key one && one.key().endsWith("/")) {
+          KeyHints.aboutKey(shared, one.key(), "history --prefix");
+          code = ExitCode.worse(code, ExitCode.NOT_MET);
+        }
       }
       for (long count = 1; event != null; event = changes.next(), count++) {
         print(printer, event, times.around(event.index()));
@@ -91,7 +97,7 @@ public final class HistoryCommand implements Subcommand {
         }
       }
     }
-    return ExitCode.DONE;
+    return code;
   }
 
   /** Loads the marks that a point needs, and rejects a time in the future. */

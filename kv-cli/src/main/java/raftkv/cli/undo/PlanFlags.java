@@ -18,7 +18,7 @@ public final class PlanFlags {
 
   @Option(
       names = "--replace-leased",
-      description = "Also overwrite keys that have a lease or TTL, if the new value has none.")
+      description = "Also overwrite keys that have a lease or TTL, except those of locks.")
   private boolean replaceLeased;
 
   boolean showsDiff() {
@@ -27,6 +27,11 @@ public final class PlanFlags {
 
   public boolean isDryRun() {
     return dryRun;
+  }
+
+  /** For an option that implies --dry-run. */
+  public void makeDryRun() {
+    dryRun = true;
   }
 
   public boolean isConfirmed() {

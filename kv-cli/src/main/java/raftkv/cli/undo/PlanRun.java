@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.OptionalInt;
 import raftkv.cli.common.AtExit;
+import raftkv.cli.common.Excerpt;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.FileError;
@@ -19,7 +20,6 @@ import raftkv.cli.undo.RevertPlan.Change;
 import raftkv.client.CountResult;
 import raftkv.client.KeyRange;
 import raftkv.client.KvException;
-import raftkv.client.session.Outcome;
 
 /** The steps that revert and sync share: compare, list the changes, ask, write, and report. */
 public final class PlanRun {
@@ -35,6 +35,7 @@ public final class PlanRun {
   private final UndoPrinter printer;
   private final Json summary;
   private long listed;
+  private long planIndex;
 
   /** The command, as messages name it. */
   public enum Verb {
@@ -50,26 +51,31 @@ public final class PlanRun {
     }
   }
 
+  /** Looks for conflicts that no condition can see, after all changes were written. */
+  public interface Check {
+    void of(Revert revert) throws IOException;
+  }
+
   /** Takes an empty plan, and the JSON object to which the result is added. */
   public PlanRun(
       RootCommand shared,
       Verb verb,
-      KeyRange keys,
+      UndoPrinter printer,
       RevertPlan plan,
       PlanFlags flags,
       Json summary) {
     this.shared = shared;
     this.verb = verb;
-    this.keys = keys;
+    this.keys = printer.keys();
     this.plan = plan;
     this.flags = flags;
     this.summary = summary;
     this.results = new ResultPrinter(shared);
-    this.printer = new UndoPrinter(shared, keys);
+    this.printer = printer;
   }
 
   /** Reports a failure of a plan's file, and returns the exit code. */
-  public static int reportTemporaryFile(RootCommand shared, Verb verb, UncheckedIOException e) {
+  public static int reportTemporaryFile(RootCommand shared, Verb verb, Exception e) {
     Path directory = shared.terminal().temporaryDirectory();
     shared.note(
         verb.command + ": cannot keep the changes in " + directory + ": " + FileError.describe(e));
@@ -79,13 +85,17 @@ public final class PlanRun {
 
   /** Fills the plan, from the state that was counted and a target with that many entries. */
   public void compare(CountResult now, RevertPlan.State target, long entries) throws IOException {
-    RevertPlan.State current = RevertPlan.stateAt(shared.client(), keys, now.by().appliedIndex());
+    planIndex = now.by().appliedIndex();
+    RevertPlan.State current = RevertPlan.stateAt(shared.client(), keys, planIndex);
     long total = now.count() + entries;
     try (Progress bar = progress("entries compared", total)) {
       plan.compare(current, target, done -> bar.show(Math.min(done, total), System.nanoTime()));
       bar.end(total, System.nanoTime());
     }
     plan.readLimits(shared.client());
+    for (Action action : Action.values()) {
+      summary.with(action.name().toLowerCase(Locale.ROOT), plan.count(action));
+    }
   }
 
   /** Creates a progress bar, which is hidden for short runs. */
@@ -123,53 +133,65 @@ public final class PlanRun {
 
   /** Sums up the changes. {@code target} names what a repeated command must be given again. */
   public void describe(String target) {
-    for (Action action : Action.values()) {
-      summary.with(action.name().toLowerCase(Locale.ROOT), plan.count(action));
-    }
-    if (plan.count(Action.SKIP) > 0) {
-      String remedy = verb == Verb.SYNC ? "; --replace-leased overwrites those in the source" : "";
+    String blocked = plan.blockedKey();
+    if (blocked != null) {
       printer.hint(
-          "skipping " + keyCount(plan.count(Action.SKIP)) + " with a lease or TTL" + remedy);
+          ("'" + Excerpt.of(blocked) + "' has a lease or TTL, but should have none: ")
+              + "--replace-leased overwrites such keys, except those of locks");
+    } else if (plan.count(Action.SKIP) > 0) {
+      printer.hint("skipping " + keyCount(plan.count(Action.SKIP)) + " with a lease or TTL");
     }
     if (plan.writes() > 0) {
       printer.hint(
           (plan.count(Action.CREATE) + " to create, " + plan.count(Action.UPDATE))
-              + (" to update, " + plan.count(Action.DELETE) + " to delete, ")
+              + (" to update, " + plan.count(Action.DELETE) + " to delete" + shared.onCluster())
               + (plan.isAtomic()
-                  ? "in one transaction"
-                  : ("not atomically: if the " + verb.command + " is interrupted, ")
+                  ? ", in one transaction"
+                  : (", not atomically: if the " + verb.command + " is interrupted, ")
                       + ("repeat it with the same " + target)));
     }
   }
 
-  /** Writes the plan, unless this is a dry run or the user declines. Returns the exit code. */
-  public int confirmAndWrite() throws IOException {
-    return confirmAndWrite(false).orElseThrow();
+  /** Reports that the plan is not written, and returns the given exit code. */
+  public int end(String text, int code) {
+    summary.with("atomic", plan.isAtomic()).with("dry_run", flags.isDryRun());
+    printer.printResult(text, summary.with(verb.done, 0).with("conflicts", 0));
+    return code;
+  }
+
+  /** Ends a dry run or an empty plan. */
+  public int endUnwritten() {
+    boolean isEmpty = plan.writes() == 0 && plan.blockedKey() == null;
+    return end(
+        isEmpty ? "nothing to " + verb.command : "dry run: nothing was changed", ExitCode.DONE);
+  }
+
+  /** Asks the user, and returns whether the answer is yes. */
+  public boolean confirm() throws IOException {
+    boolean isYes =
+        shared.terminal().confirm(verb.command + " " + keyCount(plan.writes()) + "? [y/N] ");
+    if (!isYes) {
+      results.note("nothing was changed");
+    }
+    return isYes;
+  }
+
+  /** Writes a revert, unless the user declines. Returns the exit code. */
+  int confirmAndRevert() throws IOException {
+    boolean asks = !flags.isConfirmed() && shared.terminal().needsConfirmation();
+    if (asks && !confirm()) {
+      return ExitCode.NOT_MET;
+    }
+    Check check = asks ? revert -> revert.findChangesSince(keys, planIndex) : revert -> {};
+    return write(check, false).orElseThrow();
   }
 
   /**
-   * The same, for a caller that may plan again.
+   * Writes the plan, and reports the result.
    *
-   * @return nothing, if {@code mayPlanAgain} and a conflict has prevented every write
+   * @return the exit code; nothing, if there was a conflict and {@code mayPlanAgain}
    */
-  public OptionalInt confirmAndWrite(boolean mayPlanAgain) throws IOException {
-    if (flags.isDryRun() || plan.writes() == 0) {
-      String text =
-          plan.writes() == 0 ? "nothing to " + verb.command : "dry run: nothing was changed";
-      summary.with("atomic", plan.isAtomic()).with("dry_run", flags.isDryRun());
-      results.print(text, summary.with(verb.done, 0).with("conflicts", 0));
-      return OptionalInt.of(ExitCode.DONE);
-    }
-    if (!flags.isConfirmed()
-        && shared.terminal().needsConfirmation()
-        && !shared.terminal().confirm(verb.command + " " + keyCount(plan.writes()) + "? [y/N] ")) {
-      results.note("nothing was changed");
-      return OptionalInt.of(ExitCode.NOT_MET);
-    }
-    return write(mayPlanAgain);
-  }
-
-  private OptionalInt write(boolean mayPlanAgain) {
+  public OptionalInt write(Check check, boolean mayPlanAgain) {
     Revert revert = new Revert(shared.client(), plan, this::listConflict);
     AtExit interrupt = new AtExit(() -> stop(revert, "the interrupt"));
     try (Progress bar = progress("keys " + verb.done, plan.writes())) {
@@ -178,28 +200,33 @@ public final class PlanRun {
         return OptionalInt.of(ExitCode.NOT_MET);
       }
       bar.end(plan.writes(), System.nanoTime());
+      if (revert.isComplete()) {
+        check.of(revert);
+      }
     } catch (KvException failure) {
-      stop(revert, "this failed:");
+      stop(revert, revert.isComplete() ? "the check for others' changes failed:" : "this failed:");
       int code =
           new FailureReporter(shared).report(verb.command, failure, "repeat the " + verb.command);
-      // If a transaction was applied but its response is lost, its guards may have failed.
-      return OptionalInt.of(failure.outcome() == Outcome.APPLIED ? ExitCode.UNKNOWN : code);
+      return OptionalInt.of(revert.isUncertain() || revert.isComplete() ? ExitCode.UNKNOWN : code);
+    } catch (IOException | UncheckedIOException failure) {
+      stop(revert, "this failed:");
+      reportTemporaryFile(shared, verb, failure);
+      return OptionalInt.of(revert.isComplete() ? ExitCode.UNKNOWN : ExitCode.UNAVAILABLE);
     } finally {
       interrupt.forget();
     }
-    if (mayPlanAgain && revert.written() == 0) {
-      return OptionalInt.empty();
-    }
-    printResult(revert);
-    return OptionalInt.of(revert.conflicts() == 0 ? ExitCode.DONE : ExitCode.NOT_MET);
+    return report(revert, mayPlanAgain && revert.conflicts() > 0);
   }
 
   private void stop(Revert revert, String end) {
     long written = revert.stop();
-    if (written > 0) {
-      printer.printUndo(revert.firstIndex() - 1);
+    if (written > 0 || revert.isUncertain()) {
+      printer.wroteAfter(revert.indexBefore(planIndex));
     }
-    printer.hint(keyCount(written) + " " + verb.done + " before " + end);
+    printer.printUndo();
+    if (!revert.isUncertain()) {
+      printer.hint(keyCount(written) + " " + verb.done + " before " + end);
+    }
   }
 
   private void listConflict(String key) {
@@ -207,26 +234,30 @@ public final class PlanRun {
     printer.printChange("conflict", key, json, null);
   }
 
-  private void printResult(Revert revert) {
+  private OptionalInt report(Revert revert, boolean plansAgain) {
     summary.with("atomic", revert.isAtomic()).with("dry_run", false);
     summary.with(verb.done, revert.written()).with("conflicts", revert.conflicts());
-    String text = "nothing was " + verb.done;
     if (revert.written() > 0) {
-      summary.with("index", revert.lastIndex());
-      summary.with("undo", printer.revertCommand(revert.firstIndex() - 1));
+      printer.wroteAfter(revert.indexBefore(planIndex));
       String at = revert.isAtomic() ? " at index " : ", the last at index ";
-      text = keyCount(revert.written()) + " " + verb.done + at + revert.lastIndex();
+      printer.printResult(
+          keyCount(revert.written()) + " " + verb.done + at + revert.lastIndex(),
+          summary.with("index", revert.lastIndex()));
+    } else if (!plansAgain) {
+      printer.printResult("nothing was " + verb.done, summary);
     }
-    results.print(text, summary);
+    if (plansAgain) {
+      printer.hint("another client has written meanwhile: planning again");
+      return OptionalInt.empty();
+    }
     if (revert.conflicts() > 0) {
       printer.hint(
-          (revert.guardsRange() ? "the prefix" : keyCount(revert.conflicts()))
+          (printer.hasWritten() ? "keys were written, but " : "")
+              + (verb == Verb.SYNC ? "the prefix" : keyCount(revert.conflicts()))
               + (" changed during the " + verb.command + " and kept that change; ")
               + ("repeating the " + verb.command + " would overwrite it"));
     }
-    if (revert.written() > 0 && !results.isJson()) {
-      printer.printUndo(revert.firstIndex() - 1);
-    }
+    return OptionalInt.of(revert.conflicts() == 0 ? ExitCode.DONE : ExitCode.NOT_MET);
   }
 
   static String keyCount(long count) {

@@ -1,5 +1,6 @@
 package raftkv.cli.undo;
 
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -19,6 +20,7 @@ import raftkv.client.PageRequest;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.TxnResult;
+import raftkv.client.session.Outcome;
 
 /**
  * Applies a plan. Each write requires that its key is as the plan found it, so a concurrent change
@@ -28,6 +30,9 @@ import raftkv.client.TxnResult;
  * <p>A full store or disk accepts only deletes, and the mistake may be what filled it. So a larger
  * plan deletes first, and so does an atomic one once it has been refused for lack of space, unless
  * it must not be split.
+ *
+ * <p>No condition sees everything: not a key outside the plan, nor the deletion of one. So callers
+ * look for such changes after the run, and they count as conflicts too.
  */
 public final class Revert {
   private static final Set<String> FULL = Set.of("STORE_FULL", "DISK_FULL");
@@ -40,6 +45,7 @@ public final class Revert {
   private long batchBytes;
   private boolean isAtomic;
   private volatile boolean isStopped;
+  private volatile boolean isUncertain;
   private long written;
   private long conflicts;
 
@@ -69,9 +75,7 @@ public final class Revert {
         write(EnumSet.of(Action.CREATE, Action.UPDATE, Action.DELETE), progress);
         return;
       } catch (KvException failure) {
-        if (!FULL.contains(failure.reason())
-            || plan.count(Action.DELETE) == 0
-            || !plan.maySplit()) {
+        if (!deletesMayHelp(failure) || !plan.maySplit()) {
           throw failure;
         }
         isAtomic = false;
@@ -79,6 +83,37 @@ public final class Revert {
     }
     write(EnumSet.of(Action.DELETE), progress);
     write(EnumSet.of(Action.CREATE, Action.UPDATE), progress);
+  }
+
+  /** Whether the one transaction was refused for lack of space, which its deletes would free. */
+  public boolean deletesMayHelp(KvException failure) {
+    return isAtomic && FULL.contains(failure.reason()) && plan.count(Action.DELETE) > 0;
+  }
+
+  /** Whether all changes were written. */
+  public boolean isComplete() {
+    return written == plan.writes();
+  }
+
+  /** After a complete run, adds a conflict for each key that then differed from the target. */
+  public void compareResult(KeyRange keys, RevertPlan.State target) throws IOException {
+    plan.forEachDifference(
+        RevertPlan.stateAt(client, keys, lastIndex()), target, this::addConflict);
+  }
+
+  /** After a complete run, adds a conflict for each key that changed while the plan was shown. */
+  public void findChangesSince(KeyRange keys, long planIndex) throws IOException {
+    if (firstIndex() - 1 > planIndex) {
+      plan.forEachDifference(
+          RevertPlan.stateAt(client, keys, firstIndex() - 1),
+          RevertPlan.stateAt(client, keys, planIndex),
+          this::addConflict);
+    }
+  }
+
+  private void addConflict(String key) {
+    conflicts++;
+    onConflict.accept(key);
   }
 
   private void write(Set<Action> actions, LongConsumer progress) {
@@ -121,27 +156,17 @@ public final class Revert {
     return isAtomic;
   }
 
-  /** Whether one condition on the whole range replaces those on the changed keys. */
-  boolean guardsRange() {
-    return rangeGuard() != null;
-  }
-
-  private @Nullable RangeGuard rangeGuard() {
-    return isAtomic ? plan.rangeGuard() : null;
-  }
-
   /** Each failed attempt removes at least one key from the batch. */
   private synchronized void commit() {
-    RangeGuard guard = rangeGuard();
+    RangeGuard guard = isAtomic ? plan.rangeGuard() : null;
     while (!batch.isEmpty() && !isStopped) {
-      TxnResult result = client.txn(guard == null ? transaction() : guard.transaction(writes()));
+      TxnResult result = send(guard == null ? transaction() : guard.transaction(writes()));
       if (result.succeeded()) {
         indexes.add(result.index());
         written += batch.size();
         batch.clear();
       } else if (guard != null) {
-        conflicts++;
-        onConflict.accept(guard.prefix());
+        addConflict(guard.prefix());
         batch.clear();
       } else {
         List<Change> rest = withoutConflicts(result);
@@ -150,6 +175,26 @@ public final class Revert {
     }
     batch.clear();
     batchBytes = 0;
+  }
+
+  private TxnResult send(Txn txn) {
+    try {
+      return client.txn(txn);
+    } catch (KvException failure) {
+      // If it was applied but its response is lost, its guards may have failed.
+      isUncertain = failure.outcome() != Outcome.NOT_APPLIED;
+      throw failure;
+    }
+  }
+
+  /** Whether the last transaction may have written keys that {@link #written} does not count. */
+  public boolean isUncertain() {
+    return isUncertain;
+  }
+
+  /** The index to which an undo returns, given the plan's. */
+  public long indexBefore(long planIndex) {
+    return indexes.isEmpty() ? planIndex : firstIndex() - 1;
   }
 
   private List<TxnOperation> writes() {
@@ -184,8 +229,7 @@ public final class Revert {
       if (batch.size() > 1 && modIndex(failed.entry(i)) == batch.get(i).modIndex()) {
         rest.add(batch.get(i));
       } else {
-        conflicts++;
-        onConflict.accept(batch.get(i).key());
+        addConflict(batch.get(i).key());
       }
     }
     return rest;
@@ -205,7 +249,7 @@ public final class Revert {
   }
 
   /** The index of the first transaction that wrote; 0 if none did. */
-  public long firstIndex() {
+  private long firstIndex() {
     return indexes.isEmpty() ? 0 : indexes.get(0);
   }
 

@@ -13,7 +13,6 @@ import raftkv.cli.common.CommandText;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
-import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
@@ -37,7 +36,7 @@ import raftkv.units.PointInTime;
     footer = {
       "",
       "Keys created since are deleted. Keys with a lease or TTL are skipped. A key that"
-          + " changes during the revert is not overwritten (exit code 1). Changes that fit one"
+          + " changes during the revert is not overwritten. The exit code is 1 after such a conflict, or if all differences were skipped. Changes that fit one"
           + " transaction, by default 128 keys and 2 MiB, are atomic.",
       "",
       KeyOrPrefix.WHEN,
@@ -101,13 +100,16 @@ public final class RevertCommand implements Subcommand {
     /** Whether a file that may have been misread would overwrite or delete keys. */
     private boolean isUnsafe;
 
+    /** Where the values of skipped keys are. */
+    private String skippedValues = "from an export";
+
     Run(RootCommand shared, KeyRange keys, RevertPlan plan) {
       this.shared = shared;
       this.keys = keys;
       this.plan = plan;
       this.results = new ResultPrinter(shared);
       this.printer = new UndoPrinter(shared, keys);
-      this.steps = new PlanRun(shared, Verb.REVERT, keys, plan, flags, summary);
+      this.steps = new PlanRun(shared, Verb.REVERT, printer, plan, flags, summary);
     }
 
     int run() throws IOException, InterruptedException {
@@ -123,7 +125,18 @@ public final class RevertCommand implements Subcommand {
             "the file has warnings, and would overwrite or delete keys: correct it, or add --force"
                 + " (nothing was changed)");
       }
-      return steps.confirmAndWrite();
+      boolean isPartial =
+          plan.writes() == 0 ? plan.count(Action.SKIP) > 0 : plan.skipsPermanentKey();
+      if (isPartial) {
+        printer.hint("to get a skipped value back, read it " + skippedValues + ", and put it");
+      }
+      int code = isPartial && !flags.isDryRun() ? ExitCode.NOT_MET : ExitCode.DONE;
+      if (isPartial && plan.writes() == 0) {
+        return steps.end("nothing was reverted", code);
+      }
+      return flags.isDryRun() || plan.writes() == 0
+          ? steps.endUnwritten()
+          : ExitCode.worse(code, steps.confirmAndRevert());
     }
 
     private void planFromFile(String name) throws IOException {
@@ -199,6 +212,7 @@ public final class RevertCommand implements Subcommand {
               "--to " + index + " is not an index from 1 to " + now.by().appliedIndex());
         }
         summary.with("to_index", index);
+        skippedValues = "with '" + CommandText.kvCli(shared) + " get KEY --at " + index + "'";
         long entries = client.count(keys, ReadMode.LINEARIZABLE.at(index)).count();
         compare(now, RevertPlan.stateAt(client, keys, index), entries);
         if (mayMeanPrefix()) {
@@ -245,10 +259,10 @@ public final class RevertCommand implements Subcommand {
 
     private void compare(CountResult now, RevertPlan.State target, long entries)
         throws IOException {
-      if (now.count() == 0 && keys instanceof KeyRange.Prefix selected) {
-        KeyHints.aboutPrefix(shared, selected.prefix());
-      }
       steps.compare(now, target, entries);
+      if (plan.writes() + plan.count(Action.SKIP) == 0) {
+        KeyOrPrefix.refuseIfMistyped(shared, keys);
+      }
     }
   }
 

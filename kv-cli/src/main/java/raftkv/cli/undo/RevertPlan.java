@@ -12,6 +12,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
@@ -40,6 +42,7 @@ public final class RevertPlan implements AutoCloseable {
   private static final int PAGE_SIZE = 1_000;
   private static final int BUFFER_BYTES = 64 << 10;
 
+  private final Path directory;
   private final FileChannel file;
   private final DataOutputStream out;
   private final boolean keepsCurrentValues;
@@ -51,6 +54,9 @@ public final class RevertPlan implements AutoCloseable {
   private @Nullable RangeGuard rangeGuard;
   private TxnLimits limits = TxnLimits.DEFAULT;
   private long currentKeys;
+  private boolean mustSplit;
+  private boolean keepsUnleasedValue;
+  private @Nullable String blockedKey;
 
   /** What happens to a key. */
   public enum Action {
@@ -67,13 +73,16 @@ public final class RevertPlan implements AutoCloseable {
    * @param modIndex the key's when the plan was made; 0 if it did not exist
    * @param current null if the key did not exist, or current values are not kept
    * @param target null if the key does not exist in the target state
+   * @param isRequired whether the target state is not reached without it. A skipped change is, if
+   *     the target has the key without a lease
    */
   public record Change(
       Action action,
       String key,
       long modIndex,
       @Nullable KvValue current,
-      @Nullable KvValue target) {}
+      @Nullable KvValue target,
+      boolean isRequired) {}
 
   /** The entries of a state, in the order of their keys' bytes. */
   public interface State {
@@ -88,6 +97,7 @@ public final class RevertPlan implements AutoCloseable {
    * @param keepsCurrentValues whether they are needed, for a diff
    */
   public RevertPlan(Path directory, boolean keepsCurrentValues) {
+    this.directory = directory;
     this.keepsCurrentValues = keepsCurrentValues;
     try {
       // On Unix this unlinks the file at once, so that not even a killed process leaves it behind.
@@ -105,7 +115,7 @@ public final class RevertPlan implements AutoCloseable {
             new BufferedOutputStream(Channels.newOutputStream(file), BUFFER_BYTES));
   }
 
-  /** Lets a value without a lease replace one with a lease. Called before {@link #compare}. */
+  /** Lets a value without a lease replace any but a lock's. Called before {@link #compare}. */
   public void replaceLeasedKeys() {
     replacesLeased = true;
   }
@@ -127,6 +137,11 @@ public final class RevertPlan implements AutoCloseable {
   /** Lets an atomic plan fail on a full store, instead of writing its deletes first. */
   public void neverSplit() {
     maySplit = false;
+  }
+
+  /** Writes the deletes first, in transactions of their own, as a full store requires. */
+  public void alwaysSplit() {
+    mustSplit = true;
   }
 
   boolean maySplit() {
@@ -180,19 +195,33 @@ public final class RevertPlan implements AutoCloseable {
     currentKeys += found == null ? 0 : 1;
     if (found != null && wanted != null) {
       if (!found.value().equals(wanted.value()) || found.leaseId() != wanted.leaseId()) {
-        boolean isLeased = (found.leaseId() != 0 && !replacesLeased) || wanted.leaseId() != 0;
-        add(isLeased ? Action.SKIP : Action.UPDATE, found.key(), found, wanted.value());
+        boolean isHeld = found.leaseId() != 0 && (!replacesLeased || isLockKey(found));
+        add(
+            isHeld || wanted.leaseId() != 0 ? Action.SKIP : Action.UPDATE,
+            found.key(),
+            found,
+            wanted);
       } else if (rangeGuard != null) {
         rangeGuard.addUnchanged(found);
       }
     } else if (found != null && deletes) {
       add(found.leaseId() != 0 ? Action.SKIP : Action.DELETE, found.key(), found, null);
     } else if (wanted != null) {
-      add(wanted.leaseId() != 0 ? Action.SKIP : Action.CREATE, wanted.key(), null, wanted.value());
+      add(wanted.leaseId() != 0 ? Action.SKIP : Action.CREATE, wanted.key(), null, wanted);
     }
   }
 
-  private void add(Action action, String key, @Nullable KvEntry found, @Nullable KvValue target) {
+  /** A holder's or waiter's key ends in its own lease. Only etcd's clients write the sign. */
+  private static boolean isLockKey(KvEntry entry) {
+    return entry.key().endsWith("/" + Long.toHexString(entry.leaseId()))
+        || entry.key().endsWith("/" + Long.toString(entry.leaseId(), 16));
+  }
+
+  private void add(Action action, String key, @Nullable KvEntry found, @Nullable KvEntry wanted) {
+    KvValue target = wanted == null ? null : wanted.value();
+    boolean isBlocked = action == Action.SKIP && wanted != null && wanted.leaseId() == 0;
+    keepsUnleasedValue |= action == Action.SKIP && found != null && found.leaseId() == 0;
+    blockedKey = isBlocked && blockedKey == null ? key : blockedKey;
     counts[action.ordinal()]++;
     if (action != Action.SKIP) {
       requestBytes += TxnLimits.guardedBytes(key, target);
@@ -206,6 +235,7 @@ public final class RevertPlan implements AutoCloseable {
       out.writeLong(found == null ? 0 : found.modIndex());
       writeValue(found == null || !keepsCurrentValues ? null : found.value());
       writeValue(target);
+      out.writeBoolean(action != Action.SKIP || isBlocked);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -234,10 +264,46 @@ public final class RevertPlan implements AutoCloseable {
       for (long left = writes() + count(Action.SKIP); left > 0; left--) {
         Action action = Action.values()[in.readByte()];
         String key = Keys.of(in.readNBytes(in.readInt()));
-        receiver.accept(new Change(action, key, in.readLong(), readValue(in), readValue(in)));
+        receiver.accept(
+            new Change(action, key, in.readLong(), readValue(in), readValue(in), in.readBoolean()));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Passes on each key that keeps a state from being the expected one, by this plan's rules. */
+  void forEachDifference(State found, State expected, Consumer<String> receiver)
+      throws IOException {
+    try (RevertPlan rest = new RevertPlan(directory, false)) {
+      rest.deletes = deletes;
+      rest.compare(found, expected, read -> {});
+      rest.forEachRequired(change -> receiver.accept(change.key()));
+    }
+  }
+
+  private void forEachRequired(Consumer<Change> receiver) {
+    forEach(
+        change -> {
+          if (change.isRequired()) {
+            receiver.accept(change);
+          }
+        });
+  }
+
+  /** Whether another plan for the same target changes the same versions, in the same way. */
+  public boolean isSameAs(RevertPlan other) {
+    return isAtomic() == other.isAtomic() && Arrays.equals(digest(), other.digest());
+  }
+
+  private byte[] digest() {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      forEachRequired(
+          change -> digest.update(Keys.toBytes(change.key() + '\0' + change.modIndex() + '\0')));
+      return digest.digest();
+    } catch (NoSuchAlgorithmException everyJdkHasIt) {
+      throw new IllegalStateException(everyJdkHasIt);
     }
   }
 
@@ -257,6 +323,16 @@ public final class RevertPlan implements AutoCloseable {
   /** The number of keys to create, update or delete. */
   public long writes() {
     return count(Action.CREATE) + count(Action.UPDATE) + count(Action.DELETE);
+  }
+
+  /** The first key of the target that a lease keeps from being written, or null. */
+  public @Nullable String blockedKey() {
+    return blockedKey;
+  }
+
+  /** Whether a key is skipped that has no lease now, or should have none. */
+  public boolean skipsPermanentKey() {
+    return blockedKey != null || keepsUnleasedValue;
   }
 
   /** Asks the cluster for its limits, if they matter. Called after {@link #compare}. */
@@ -279,7 +355,7 @@ public final class RevertPlan implements AutoCloseable {
 
   /** Whether all writes fit one transaction. */
   public boolean isAtomic() {
-    return exceededLimit() == null;
+    return !mustSplit && exceededLimit() == null;
   }
 
   @Override

@@ -16,6 +16,9 @@ public final class UndoPrinter {
   private final KeyRange keys;
   private final ResultPrinter printer;
 
+  /** Returns to the state before the command's first write. An interrupt prints it too. */
+  private volatile @Nullable String undo;
+
   public UndoPrinter(RootCommand root, KeyRange keys) {
     this.root = root;
     this.keys = keys;
@@ -37,9 +40,35 @@ public final class UndoPrinter {
     }
   }
 
-  /** Prints the command that returns the keys to an index, on stderr. */
-  public void printUndo(long index) {
-    hint("to undo: " + revertCommand(index));
+  KeyRange keys() {
+    return keys;
+  }
+
+  /** Notes that keys were written after an index, or may have been. Only the first call counts. */
+  public void wroteAfter(long index) {
+    if (undo == null) {
+      undo = revertCommand("--to " + index);
+    }
+  }
+
+  public boolean hasWritten() {
+    return undo != null;
+  }
+
+  /** Prints the undo on stderr, if there is one. */
+  public void printUndo() {
+    if (undo != null) {
+      hint("to undo: " + undo);
+    }
+  }
+
+  /** Prints a result, with the undo if there is one. */
+  public void printResult(String text, Json json) {
+    String command = undo;
+    printer.print(text, command == null ? json : json.with("undo", command));
+    if (!printer.isJson()) {
+      printUndo();
+    }
   }
 
   /** Prints how to get a state that is older than the history. */
@@ -57,10 +86,6 @@ public final class UndoPrinter {
     root.terminal().out().flush();
     root.terminal().message("kv-cli: " + text);
     root.terminal().err().flush();
-  }
-
-  public String revertCommand(long index) {
-    return revertCommand("--to " + index);
   }
 
   private String revertCommand(String target) {

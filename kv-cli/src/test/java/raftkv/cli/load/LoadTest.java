@@ -132,7 +132,7 @@ class LoadTest {
     assertThat(first.code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(first.out()).isEqualTo(done + " of 300 entries stored\n");
     assertThat(first.err()).contains("line 101 of").contains("to resume, repeat");
-    assertThat(first.err()).contains("to undo: kv-cli revert --prefix key --to ");
+    assertThat(first.err()).contains("to undo: " + fixture.kvCli() + " revert --prefix key --to ");
     assertThat(second.code()).isZero();
     assertThat(second.out()).isEqualTo("300 of 300 entries stored, " + done + " of them before\n");
     assertThat(fixture.cluster().store().applied()).hasSize(300).doesNotHaveDuplicates();

@@ -21,6 +21,7 @@ import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
 import raftkv.client.KvClient;
+import raftkv.client.fake.Treatment;
 import raftkv.proto.kv.v1.Entry;
 import raftkv.proto.kv.v1.TimeMarksResponse;
 
@@ -96,11 +97,12 @@ class UndoCommandsTest {
     Call revert = call("revert --prefix app/ --to 3");
 
     assertThat(history.out()).startsWith("5\t").hasLineCount(2);
+    assertThat(history.code()).isEqualTo(ExitCode.REFUSED);
     assertThat(history.err()).contains("starts at index 5", "kv-server extract");
     assertThat(revert.code()).isEqualTo(ExitCode.REFUSED);
     assertThat(revert.err())
         .contains("COMPACTED", "kv-server extract ARCHIVE --prefix app/ --until 3 > FILE")
-        .contains("kv-cli revert --prefix app/ --from FILE");
+        .contains(fixture.kvCli() + " revert --prefix app/ --from FILE");
   }
 
   @Test
@@ -119,7 +121,8 @@ class UndoCommandsTest {
 
     Call done = fixture.interactive("revert", "--prefix", "app/", "--to", "3", "--yes");
     assertThat(done.out()).isEqualTo(plan + "3 keys reverted at index 8\n");
-    assertThat(done.err()).contains("in one transaction", "kv-cli revert --prefix app/ --to 7");
+    assertThat(done.err())
+        .contains("in one transaction", fixture.kvCli() + " revert --prefix app/ --to 7");
     assertThat(state())
         .isEqualTo(Map.of("app/a", "1", "app/b", "2", "app/same", "3", "other", "5"));
     assertThat(call("revert --prefix app/ --to 3").out()).isEqualTo("nothing to revert\n");
@@ -164,8 +167,42 @@ class UndoCommandsTest {
     call("put taken holder --ttl 1m");
     call("put live holder --ttl 1m");
 
-    assertThat(fixture.call("revert", "--prefix", "", "--to", "2").out())
-        .isEqualTo("skip\tdead\nskip\tlive\nskip\ttaken\nnothing to revert\n");
+    Call revert = fixture.call("revert", "--prefix", "", "--to", "2");
+
+    assertThat(revert.out())
+        .isEqualTo("skip\tdead\nskip\tlive\nskip\ttaken\nnothing was reverted\n");
+    assertThat(revert.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(revert.err()).contains("'taken' has a lease");
+  }
+
+  @Test
+  void aRevertThatOnlySkipsSaysHowToGetAValueBack() {
+    call("put app/session v --ttl 1m");
+    call("del --prefix app/");
+
+    Call revert = call("revert --prefix app/ --to 1");
+
+    assertThat(revert.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(revert.err()).contains(" get KEY --at 1'");
+    assertThat(call("get app/session --at 1").out()).isEqualTo("v\n");
+    assertThat(call("revert --prefix app/ --to 1 --dry-run").code()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"revert --prefix app/ --to 3", "sync app/ --yes --keep --format env --from -"})
+  void anUnknownOutcomeHasAnUndoAndNoCount(String command) {
+    makeMistakes();
+    Map<String, String> before = state();
+    fixture.stdin("b=new".getBytes(UTF_8));
+
+    Call call =
+        revertRacing(command, () -> fixture.cluster().node(1).next(Treatment.applyAndForget()));
+
+    assertThat(call.code()).isEqualTo(ExitCode.UNKNOWN);
+    assertThat(call.err()).doesNotContain("0 keys");
+    assertThat(state()).isNotEqualTo(before);
+    call(call.err().replaceAll("(?s).*to undo: kv-cli ([^\n]*).*", "$1"));
+    assertThat(state()).isEqualTo(before);
   }
 
   @Test
@@ -374,9 +411,10 @@ class UndoCommandsTest {
                 + fixture.cluster().node(1).port()
                 + " revert --prefix 'it'\\''s ' --to 3\n");
     assertThat(fixture.call("del", "--prefix", "tab\t").err())
-        .endsWith("kv-cli --escape-keys revert --prefix 'tab\\t' --to 4\n");
+        .endsWith(fixture.kvCli() + " --escape-keys revert --prefix 'tab\\t' --to 4\n");
     Call json = call("del --prefix=-x -o json");
-    assertThat(json.out()).contains("\"undo\":\"kv-cli revert --prefix=-x --to 5\"");
+    assertThat(json.out())
+        .contains("\"undo\":\"" + fixture.kvCli() + " revert --prefix=-x --to 5\"");
     assertThat(json.err()).isEmpty();
   }
 }

@@ -86,6 +86,18 @@ public interface Treatment {
     };
   }
 
+  /** Applies the request, and tells the client that its outcome can no longer be known. */
+  static Treatment applyAndForget() {
+    return new Treatment() {
+      @Override
+      public <A> void treat(Supplier<A> apply, Reply<A> reply) {
+        A unused = apply.get();
+        reply.fail(
+            Refusal.of(Status.Code.FAILED_PRECONDITION, "SEQ_NUM_TOO_OLD", "UNKNOWN").exception());
+      }
+    };
+  }
+
   /** Runs an action, then handles the call by another treatment. */
   static Treatment then(Runnable event, Treatment next) {
     return new Treatment() {
