@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -15,7 +16,9 @@ import raftkv.node.contract.WriteRequest.Routing;
 import raftkv.ports.TokenExpiries;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
+import raftkv.service.auth.AuditedWrite;
 import raftkv.service.auth.Authenticator;
+import raftkv.service.auth.Credentials;
 import raftkv.service.auth.ManualLoop;
 import raftkv.service.auth.RebuildMonitor;
 import raftkv.state.model.KeyRange;
@@ -24,6 +27,7 @@ import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Put;
 import raftkv.state.model.RequestIdentity;
+import raftkv.state.model.Txn;
 
 /** What the audit log says about writes that are retried, cut off or abandoned. Node 1 leads. */
 final class AuditedWriteTest extends MemberCluster {
@@ -89,11 +93,23 @@ final class AuditedWriteTest extends MemberCluster {
     assertThat(lines).isEmpty();
   }
 
+  @Test
+  void writeWhoseResultIsLostIsLoggedWithItsIndexButNoCount() {
+    AuditedWrite write = Objects.requireNonNull(callerOf(node(1)).auditOf(PUT));
+
+    write.answered(new KvAnswer.AnswerForgotten(7), false);
+    write.answered(new Txn.Withheld(7), false);
+
+    assertThat(lines)
+        .hasSize(2)
+        .containsOnly("\"key\":\"prod/a\",\"index\":7,\"outcome\":\"APPLIED\"}");
+  }
+
   private static String applied(long index) {
     return "\"key\":\"prod/a\",\"keys\":1,\"index\":" + index + ",\"outcome\":\"APPLIED\"}";
   }
 
-  private Answer<Outcome<KvAnswer.Result>> send(KvNode node, KvCommand command) {
+  private Credentials callerOf(KvNode node) {
     Authenticator authenticator =
         new Authenticator(
             node.machine,
@@ -105,6 +121,10 @@ final class AuditedWriteTest extends MemberCluster {
             new Random(1));
     authenticator.audit().logWritesTo(List.of(KeyRange.prefix(ValueCluster.key("prod/"))));
     var call = new Authenticator.Call("test", "", CallerIdentity.PLAIN, Client.LOCAL);
+    return authenticator.credentialsOf(call);
+  }
+
+  private Answer<Outcome<KvAnswer.Result>> send(KvNode node, KvCommand command) {
     Answer<Outcome<KvAnswer.Result>> answer = new Answer<>();
     node.layer()
         .service()
@@ -114,7 +134,7 @@ final class AuditedWriteTest extends MemberCluster {
             KvService.Acknowledge.COMMITTED,
             time.nowNanos() + 1_000 * VirtualTime.MILLI,
             new Callbacks<KvAnswer.Result>(
-                authenticator.credentialsOf(call),
+                callerOf(node),
                 result -> answer.accept(Outcome.of(result)),
                 refusal -> answer.accept(Outcome.refused(refusal)),
                 failure -> {

@@ -91,6 +91,7 @@ class WriteAuditTest {
     client.ok("KV/Put", "{'key':'<a/1>','value':'<%s>'}".formatted(large));
     assertThat(newEvents("key")).containsExactly("a/1");
 
+    client.ok("KV/Put", "{'key':'<a>'}");
     client.ok("KV/Put", "{'key':'<a0>'}");
     client.ok("KV/DeleteRange", "{'key':'<a0>','range_end':'<c/>'}");
     client.ok("KV/DeleteRange", "{'key':'<c/>','range_end':'<c0>'}");

@@ -3,9 +3,9 @@ package raftkv.service.auth;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal.Fate;
+import raftkv.raft.Bytes;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
@@ -18,6 +18,9 @@ import raftkv.state.model.TxnStep;
 /**
  * A write in flight that can change an audited prefix. It keeps only the positions and keys of the
  * matching operations, not the command (ADR 87), and learns from the result which of them ran.
+ *
+ * <p>Every write is matched on the loop, so a put elsewhere allocates nothing, not even an
+ * iterator.
  */
 public final class AuditedWrite {
   /**
@@ -40,26 +43,45 @@ public final class AuditedWrite {
       int position, String key, boolean isInside, List<Match> then, List<Match> otherwise) {}
 
   private final Match request;
-  private final Consumer<Change> log;
+  private final WriteEvents events;
+  private final Credentials caller;
   private @Nullable String firstKey;
   private long keys;
   private boolean isCountExact = true;
 
-  private AuditedWrite(Match request, Consumer<Change> log) {
+  private AuditedWrite(Match request, WriteEvents events, Credentials caller) {
     this.request = request;
-    this.log = log;
+    this.events = events;
+    this.caller = caller;
   }
 
   /** Returns null if the command cannot change a prefix, except by a leased put or a revoke. */
   static @Nullable AuditedWrite of(
-      KvCommand command, List<KeyRange> prefixes, Consumer<Change> log) {
+      KvCommand command, List<KeyRange> prefixes, WriteEvents events, Credentials caller) {
     Match match = null;
-    if (command instanceof KvCommand.OfKey single) {
-      match = match(0, KeyRange.only(single.key()), prefixes);
-    } else if (command instanceof Txn txn) {
+    if (command instanceof Txn txn) {
       match = match(0, txn.branches(), prefixes);
+    } else if (command instanceof KvCommand.OfKey single) {
+      match = match(0, single.key(), prefixes);
     }
-    return match == null ? null : new AuditedWrite(match, log);
+    return match == null ? null : new AuditedWrite(match, events, caller);
+  }
+
+  private static @Nullable Match match(int position, Bytes key, List<KeyRange> prefixes) {
+    for (int i = 0; i < prefixes.size(); i++) {
+      if (startsWith(key, prefixes.get(i).from())) {
+        return match(position, KeyRange.only(key), prefixes);
+      }
+    }
+    return null;
+  }
+
+  private static boolean startsWith(Bytes key, byte[] prefix) {
+    int same = 0;
+    while (same < prefix.length && same < key.length() && key.at(same) == prefix[same]) {
+      same++;
+    }
+    return same == prefix.length;
   }
 
   private static @Nullable Match match(int position, KeyRange range, List<KeyRange> prefixes) {
@@ -90,7 +112,7 @@ public final class AuditedWrite {
   }
 
   private static List<Match> matches(List<TxnStep> steps, List<KeyRange> prefixes) {
-    List<Match> matches = new ArrayList<>();
+    List<Match> matches = List.of();
     for (int i = 0; i < steps.size(); i++) {
       Match match = null;
       if (steps.get(i) instanceof TxnStep.Nested nested) {
@@ -98,9 +120,10 @@ public final class AuditedWrite {
       } else if (steps.get(i) instanceof TxnStep.Remove remove) {
         match = match(i, remove.range(), prefixes);
       } else if (steps.get(i) instanceof TxnStep.Store store && store.leaseNumber() == 0) {
-        match = match(i, KeyRange.only(store.key()), prefixes);
+        match = match(i, store.key(), prefixes);
       }
       if (match != null) {
+        matches = matches.isEmpty() ? new ArrayList<>() : matches;
         matches.add(match);
       }
     }
@@ -110,7 +133,7 @@ public final class AuditedWrite {
   /** The write has ended without an answer from the state machine. */
   public void refused(Fate fate) {
     if (fate != Fate.NOT_APPLIED) {
-      log.accept(new Change(request.key, 0, 0, fate));
+      log(new Change(request.key, 0, 0, fate));
     }
   }
 
@@ -120,18 +143,22 @@ public final class AuditedWrite {
    */
   public void answered(KvAnswer answer, boolean otherCopyUndecided) {
     if (answer instanceof KvAnswer.AnswerForgotten forgotten) {
-      log.accept(new Change(request.key, 0, forgotten.index(), Fate.APPLIED));
+      log(new Change(request.key, 0, forgotten.index(), Fate.APPLIED));
     } else if (answer instanceof KvAnswer.Refused refused) {
       refused(refused.refusal(otherCopyUndecided).fate());
     } else if (answer instanceof Txn.Done done) {
       count(request, done.result());
       if (firstKey != null) {
-        log.accept(new Change(firstKey, isCountExact ? keys : 0, done.index(), Fate.APPLIED));
+        log(new Change(firstKey, isCountExact ? keys : 0, done.index(), Fate.APPLIED));
       }
     } else if (answer instanceof KvAnswer.Result result && result.succeeded()) {
       long known = result instanceof Txn.Withheld ? 0 : 1;
-      log.accept(new Change(request.key, known, result.index(), Fate.APPLIED));
+      log(new Change(request.key, known, result.index(), Fate.APPLIED));
     }
+  }
+
+  private void log(Change change) {
+    events.add(caller.subject(), caller.client().port(), change);
   }
 
   private void count(Match match, TxnResult result) {

@@ -118,7 +118,6 @@ final class CallCredentials implements Credentials {
 
   @Override
   public @Nullable AuditedWrite auditOf(KvCommand command) {
-    return AuditedWrite.of(
-        command, audit.prefixes(), change -> audit.writes.add(subject(), client().port(), change));
+    return AuditedWrite.of(command, audit.prefixes(), audit.writes, this);
   }
 }
