@@ -192,6 +192,7 @@ final class ConfigImport
       ImportedProperties.clusterOf(sources).observe(position.by().clusterId(), index);
       List<ImportedKeys> read =
           sources.stream().map(s -> s.keys().read(prefix -> list(client, prefix, index))).toList();
+      read.forEach(ImportedKeys::requireUnconditional);
       ImportedProperties.set(sources, read);
       for (ImportedKeys keys : read) {
         log.info("Imported " + keys.names().length + " properties from " + keys.prefixes());

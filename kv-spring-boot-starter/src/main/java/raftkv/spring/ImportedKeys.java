@@ -21,10 +21,17 @@ import raftkv.client.KvEntry;
  * includes the profiles' keys, so that they change in the same step.
  */
 final class ImportedKeys {
-  static final ImportedKeys UNREAD = new ImportedKeys(List.of(), Map.of());
+  static final ImportedKeys UNREAD = new ImportedKeys(List.of(), Map.of(), null);
+
+  private static final ConfigurationPropertyName ACTIVATE =
+      ConfigurationPropertyName.of("spring.config.activate");
+  private static final ConfigurationPropertyName ON_PROFILE = ACTIVATE.append("on-profile");
 
   private final List<String> prefixes;
   private final Map<String, Key> entries;
+
+  /** A key with a condition that its prefix does not meet, even if a later prefix overrides it. */
+  private final @Nullable Key condition;
 
   private record Key(String name, String value) implements Origin {
     @Override
@@ -33,13 +40,14 @@ final class ImportedKeys {
     }
   }
 
-  private ImportedKeys(List<String> prefixes, Map<String, Key> entries) {
+  private ImportedKeys(List<String> prefixes, Map<String, Key> entries, @Nullable Key condition) {
     this.prefixes = prefixes;
     this.entries = entries;
+    this.condition = condition;
   }
 
   static ImportedKeys of(String name, String value) {
-    return new ImportedKeys(List.of(), Map.of(name, new Key(name, value)));
+    return new ImportedKeys(List.of(), Map.of(name, new Key(name, value)), null);
   }
 
   /** The prefixes to read; later ones win. */
@@ -65,25 +73,62 @@ final class ImportedKeys {
         }
       }
     }
-    return new ImportedKeys(all.stream().distinct().toList(), Map.of());
+    return new ImportedKeys(all.stream().distinct().toList(), Map.of(), null);
   }
 
   /** Returns a copy with the entries that the function finds for each prefix. */
   ImportedKeys read(Function<String, Iterable<KvEntry>> store) {
     Map<String, Key> merged = new LinkedHashMap<>();
+    Key unmet = null;
     for (String prefix : prefixes) {
       Map<String, Key> layer = new LinkedHashMap<>();
       for (KvEntry entry : store.apply(prefix)) {
         if (!entry.key().endsWith("/")) {
-          layer.put(
-              entry.key().substring(prefix.length()).replace('/', '.'),
-              new Key(entry.key(), entry.value().toText()));
+          String name = propertyName(entry.key().substring(prefix.length()));
+          Key key = new Key(entry.key(), entry.value().toText());
+          layer.put(name, key);
+          unmet = isUnmetCondition(name, key.value(), prefix) ? key : unmet;
         }
       }
       removeOverridden(merged, layer.keySet());
       merged.putAll(layer);
     }
-    return new ImportedKeys(prefixes, merged);
+    return new ImportedKeys(prefixes, merged, unmet);
+  }
+
+  /** Slashes become dots, except in a map's key in brackets, such as {@code [text/html]}. */
+  private static String propertyName(String key) {
+    char[] name = key.toCharArray();
+    int depth = 0;
+    for (int at = 0; at < name.length; at++) {
+      if (name[at] == '[') {
+        depth++;
+      } else if (name[at] == ']' && depth > 0) {
+        depth--;
+      } else if (name[at] == '/' && depth == 0) {
+        name[at] = '.';
+      }
+    }
+    return new String(name);
+  }
+
+  /** A profile's prefix is read only with that profile, so it meets that one condition. */
+  private static boolean isUnmetCondition(String text, String value, String prefix) {
+    ConfigurationPropertyName name = ConfigurationPropertyName.adapt(text, '.');
+    boolean isProfile = ON_PROFILE.equals(name) || ON_PROFILE.isParentOf(name);
+    return ACTIVATE.isAncestorOf(name)
+        && !(isProfile && prefix.endsWith("," + value.strip() + "/"));
+  }
+
+  /** Throws if some keys were meant to apply only under a condition, which nothing evaluates. */
+  void requireUnconditional() {
+    if (condition != null) {
+      throw new StartupException(
+          "The key "
+              + condition.name()
+              + " has no effect, so the keys beside it would always apply.",
+          "Delete it, and put the keys of a profile under PREFIX,profile/, as in config/app,prod/.");
+    }
   }
 
   /** As between files, {@code max-size} overrides {@code maxSize}, and a list replaces a list. */

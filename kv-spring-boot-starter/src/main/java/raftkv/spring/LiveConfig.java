@@ -68,6 +68,7 @@ public final class LiveConfig {
 
   /** Replaces the imports' keys and the bound objects, or throws and changes nothing. */
   void apply(List<ImportedProperties> imports, List<ImportedKeys> next) {
+    next.forEach(ImportedKeys::requireUnconditional);
     synchronized (lock) {
       List<String> resolving =
           next.stream()

@@ -74,6 +74,9 @@ final class ConfigImportTest {
   @ConfigurationProperties("site")
   record Site(@DefaultValue Map<Integer, String> pages, @DefaultValue List<Pool> pools) {}
 
+  @ConfigurationProperties("web")
+  record Web(Map<String, Pool> paths, Map<String, String> types) {}
+
   @BeforeEach
   void clear() {
     store.deleteRange(KeyRange.prefix("config/"));
@@ -127,6 +130,38 @@ final class ConfigImportTest {
     try (var context = start(cluster, IMPORT, "spring.profiles.active=eu,dev")) {
       assertThat(bind(context, Pool.class).get()).isEqualTo(new Pool(1, 3, List.of("c")));
     }
+  }
+
+  @Test
+  void slashesInBracketsStay() {
+    store.put("config/app/web/paths/[/**]/min-size", "1");
+    store.put("config/app/web/paths/[/v[12]/x]/min-size", "2");
+    store.put("config/app/web/types[text/html]", "page");
+    try (var context = start(cluster, IMPORT)) {
+      Web web = bind(context, Web.class).get();
+      assertThat(web.paths()).containsOnlyKeys("/**", "/v[12]/x");
+      assertThat(web.types()).isEqualTo(Map.of("text/html", "page"));
+    }
+  }
+
+  @Test
+  void aConditionIsRefusedUnlessItNamesTheProfileOfItsPrefix() {
+    String prod = "spring.profiles.active=prod";
+    store.put("config/app,prod/spring/config/activate/on-profile", "prod");
+    try (var context = start(cluster, IMPORT, prod)) {
+      store.txn(
+          Txn.of(
+              TxnOperation.put("config/app/spring.config.activate.on-profile", "dev"),
+              TxnOperation.put("config/app/debug-port", "1")));
+      awaitState(context, "rejected the changes of [debug-port]");
+      assertThat(context.getEnvironment().getProperty("debug-port")).isNull();
+    }
+    assertThatThrownBy(() -> start(cluster, IMPORT))
+        .hasMessageContainingAll("config/app/spring.config.activate.on-profile", "PREFIX,profile/");
+
+    store.deleteRange(KeyRange.prefix("config/app/"));
+    store.put("config/app,prod/spring/config/activate/onCloudPlatform", "prod");
+    assertThatThrownBy(() -> start(cluster, IMPORT, prod)).hasMessageContaining("onCloudPlatform");
   }
 
   @Test
