@@ -54,6 +54,8 @@
     <gson.version>2.14.0</gson.version>
     <!-- Of kv-server and kv-cli. It is not managed, so that Spring Boot's modules keep Boot's version. -->
     <snakeyaml.version>2.7</snakeyaml.version>
+    <!-- Of kv-cli, and not managed for the same reason. -->
+    <jackson.version>3.1.8</jackson.version>
     <!-- Of kv-s3 alone. -->
     <aws-sdk.version>2.59.7</aws-sdk.version>
     <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->

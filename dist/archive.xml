@@ -107,6 +107,7 @@
       <unpackOptions>
         <includes>
           <include>META-INF/LICENSE*</include>
+          <include>META-INF/*-LICENSE</include>
           <include>META-INF/NOTICE*</include>
           <include>META-INF/license/**</include>
         </includes>

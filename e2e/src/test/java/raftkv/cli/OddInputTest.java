@@ -80,7 +80,7 @@ class OddInputTest {
 
     /** Inside an export, as revert needs one, every escape is meant. */
     boolean doubtsEscapes() {
-      return this == LOAD || this == LOAD_IN_SHELL || this == PUT_FROM_FILE || this == PROPERTIES;
+      return this == LOAD || this == LOAD_IN_SHELL || this == PUT_FROM_FILE;
     }
 
     /** Returns the input for entries that are written as key, space and value. */
@@ -93,8 +93,9 @@ class OddInputTest {
   /**
    * A row of the table.
    *
-   * @param message a part of stderr; empty if there must be no warning
-   * @param stored the keys that it adds; null if it is refused, and changes nothing
+   * @param message a part of stderr; empty if there must be none
+   * @param stored the keys that it adds, which a file with a message does only with --force; null
+   *     if it is refused, and changes nothing
    */
   private record Row(
       String name,
@@ -112,6 +113,7 @@ class OddInputTest {
     }
   }
 
+  private static final String NOT_TEXT = "not UTF-8 text: decompress or convert it";
   private static final String TWO = "k1 a\nk2 b\n";
   private static final Map<String, String> BOTH = Map.of("k1", "a", "k2", "b");
 
@@ -124,13 +126,11 @@ class OddInputTest {
             text -> text.replaceAll("(?m)^(?=.)", "\ufeff").getBytes(UTF_8),
             ""),
         saved("spaces after marks", text -> text.replace("}\n", "} \n").getBytes(UTF_8), ""),
-        saved("UTF-16", text -> text.getBytes(UTF_16), "is UTF-16: convert it"),
-        saved("gzip", OddInputTest::gzip, "is compressed with gzip"),
-        saved("zip", text -> ("PK\3\4\24\0\0\0" + text).getBytes(UTF_8), "is not a text file"),
-        saved(
-            "a code page",
-            text -> text.replace("k1", "k\u00e9").getBytes(ISO_8859_1),
-            "not UTF-8"));
+        saved("UTF-16", text -> text.getBytes(UTF_16), NOT_TEXT),
+        saved("gzip", OddInputTest::gzip, NOT_TEXT),
+        saved("zip", text -> ("PK\3\4\24\0\0\0" + text).getBytes(UTF_8), NOT_TEXT),
+        saved("a code page", text -> text.replace("k1", "k\u00e9").getBytes(ISO_8859_1), NOT_TEXT),
+        saved("NUL", text -> text.replace("k1", "k\0").getBytes(UTF_8), NOT_TEXT));
   }
 
   private static List<Row> commands() {
@@ -163,16 +163,19 @@ class OddInputTest {
     return List.of(
         listed(Reader::readsColumns, "k/New York\t212", "with a space", "k/New", "York\t212"),
         listed(Reader::readsColumns, "k\t212\tNY", "more than two columns", "k", "212\tNY"),
-        listed(OddInputTest::loadsEveryLine, "k a\nk b", "an earlier line has too", "k", "b"),
+        listed(Reader::doubtsEscapes, "k a\nk b", "an earlier line has the key", "k", "b"),
         listed(Reader::doubtsEscapes, "k CORP\\tom", "literal backslash", "k", "CORP\tom"),
         listed(Reader::doubtsEscapes, "k " + json, "literal backslash", "k", "{\"a\":\"x\ny\"}"),
         listed(Reader.LOAD::equals, "k CORP\\svc", "literal backslash", "k", "CORP vc"),
         listed(Reader.LOAD::equals, "k\\s1 \\sa\\\\b\\s", "", "k 1", " a\\b "),
-        listed(Reader.LOAD::equals, "k C:\\x64", "literal backslash", "k", "C:d"),
-        listed(Reader.LOAD::equals, "k \\\\srv\\x64", "literal backslash", "k", "\\srvd"),
-        listed(Reader.PROPERTIES::equals, "k C:\\$Bin", "literal backslash", "k", "C:$Bin"),
+        listed(Reader.LOAD::equals, "k C:\\x64", "Windows path", "k", "C:d"),
+        listed(Reader::doubtsEscapes, "k\tC:\\temp", "Windows path", "k", "C:\temp"),
+        listed(Reader::doubtsEscapes, "k\ta\\nb", "", "k", "a\nb"),
+        listed(Reader.PROPERTIES::equals, "k a\\nb\nk c\\td", "", "k", "c\td"),
+        listed(Reader.LOAD::equals, "k \\\\srv\\x64", "Windows path", "k", "\\srvd"),
+        listed(Reader.PROPERTIES::equals, "k C:\\$Bin", "Windows path", "k", "C:$Bin"),
         listed(Reader.PROPERTIES::equals, "k CORP\\_svc", "literal backslash", "k", "CORP_svc"),
-        listed(Reader.REVERT::equals, "k a\\nb", "", "k", "a\nb"),
+        listed(Reader.REVERT::equals, "k\ta\\nb", "", "k", "a\nb"),
         new Row(
             "nested YAML",
             Reader.PROPERTIES::equals,
@@ -198,11 +201,6 @@ class OddInputTest {
         listed(all, "k " + scotland, "", "k", scotland),
         listed(Reader.LOAD::equals, "k a\\xc2\\xa0", "", "k", "a\u00a0"),
         listed(Reader.PROPERTIES::equals, "k a\\u00a0", "", "k", "a\u00a0"));
-  }
-
-  /** The others refuse a repeated key. */
-  private static boolean loadsEveryLine(Reader reader) {
-    return !reader.readsCommands() && reader != Reader.PUT_FROM && reader != Reader.REVERT;
   }
 
   private static Row saved(String name, Function<String, byte[]> save, String refusal) {
@@ -265,6 +263,16 @@ class OddInputTest {
   void isReadAsMeantOrReported(Reader reader, Row row) {
     Call call = call(reader.command, row.input.apply(reader));
 
+    if (!row.message.isEmpty()) {
+      assertThat(call.err()).contains(row.message);
+    }
+    if (row.stored != null && !row.message.isEmpty() && !reader.readsCommands()) {
+      assertThat(call.code()).as(call.err()).isEqualTo(ExitCode.USAGE);
+      assertThat(call.err()).contains("--force");
+      assertThat(stored()).isEqualTo(BEFORE);
+      call = forced(reader, row.input.apply(reader));
+    }
+
     Map<String, String> expected = new TreeMap<>(BEFORE);
     if (row.stored == null || (reader.readsCommands() && !row.message.isEmpty())) {
       assertThat(call.code()).as(call.err()).isEqualTo(ExitCode.USAGE);
@@ -274,10 +282,15 @@ class OddInputTest {
     }
     if (row.message.isEmpty()) {
       assertThat(call.err()).doesNotContain("warning", "like");
-    } else {
-      assertThat(call.err()).contains(row.message);
     }
     assertThat(stored()).isEqualTo(expected);
+  }
+
+  private static Call forced(Reader reader, byte[] input) {
+    return reader == Reader.LOAD_IN_SHELL
+        ? call(
+            "shell", new String(input, UTF_8).replace("load -", "load --force -").getBytes(UTF_8))
+        : call(reader.command + " --force", input);
   }
 
   @ParameterizedTest

@@ -28,10 +28,8 @@ import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
-import raftkv.cli.load.FormatWarnings;
 import raftkv.cli.load.LoadEntry;
 import raftkv.cli.load.LoadFile;
-import raftkv.cli.load.LoadPreview;
 import raftkv.cli.load.LoadRun;
 import raftkv.cli.load.LoadUndo;
 import raftkv.client.KvException;
@@ -53,8 +51,8 @@ import raftkv.client.session.Outcome;
     footer = {
       "",
       "With --from, --timeout applies to each line. A timeout or unknown outcome"
-          + " stops the command; a rejected line is reported and skipped. As with 'load', a file"
-          + " with warnings may not overwrite values, and the undo is printed.",
+          + " stops the command; a rejected line is reported and skipped. As with 'load', a"
+          + " doubtful file is refused, and the undo is printed.",
     })
 final class PutCommand implements Subcommand {
   /** The file of --from is held in memory. The rest of the heap is for the copies in flight. */
@@ -78,7 +76,7 @@ final class PutCommand implements Subcommand {
       description = "The same as 'load FILE': with escapes, progress and resuming.")
   private @Nullable String fromFile;
 
-  @Option(names = "--force", description = "With --from: overwrite values despite warnings.")
+  @Option(names = "--force", description = "With --from: accept doubtful lines and an empty file.")
   private boolean force;
 
   @Option(
@@ -149,14 +147,13 @@ final class PutCommand implements Subcommand {
    * Reads the keys and values of a file; "-" means stdin. A key may occur only once, because the
    * order of concurrent writes to a key is undefined.
    *
-   * @throws UsageError if a line is invalid, or the file has warnings and would overwrite a value
+   * @throws UsageError if a line is invalid or doubtful
    */
   private Map<String, KvValue> valuesOf(String file, RootCommand shared) throws IOException {
     Map<String, KvValue> values = new LinkedHashMap<>();
     InputStream in = Input.of(file, shared.terminal().in());
     String name = Input.isStdin(file) ? "stdin" : file;
     long heldBytes = 0;
-    FormatWarnings doubts = new FormatWarnings();
     try (LoadFile.Lines lines =
         new LoadFile.Lines(in, name, LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
       for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
@@ -166,20 +163,16 @@ final class PutCommand implements Subcommand {
               name
                   + " is too large for --from: use 'kv-cli load --raw', or raise -Xmx in KV_JAVA_OPTS");
         }
-        doubts.add(lines, entry);
+        if (!force) {
+          lines.refuseIfDoubtful(LoadFile.OR_FORCE);
+        }
         if (values.put(entry.key(), entry.value()) != null) {
           throw lines.mistake("duplicate key '" + entry.key() + "'");
         }
       }
     }
-    doubts.messages().forEach(shared::note);
-    if (!force && !doubts.messages().isEmpty()) {
-      LoadPreview preview = LoadPreview.refusingOverwrites(shared);
-      values.forEach(preview::add);
-      preview.finish();
-    }
-    if (values.isEmpty()) {
-      new ResultPrinter(shared).note(FormatWarnings.noEntries(name));
+    if (values.isEmpty() && !force) {
+      throw LoadFile.noEntries(name);
     }
     return values;
   }

@@ -166,18 +166,19 @@ class DataCommandsTest {
   @Test
   void bytesOfAFileAreStoredAsTheyAreOrRefused() {
     fixture.stdin("word cafe\nlatin caf\u00e9\n\nend\tx\r\n".getBytes(StandardCharsets.ISO_8859_1));
-    Call values = fixture.call("put", "--from", "-");
+    Call refused = fixture.call("put", "--from", "-");
+    Call values = fixture.call("put", "--from", "-", "--force");
     fixture.stdin("a 1\n\ncaf\u00e9 2\n".getBytes(StandardCharsets.ISO_8859_1));
     Call key = fixture.call("put", "--from", "-");
 
     assertThat(values.code()).isZero();
-    assertThat(values.err()).contains("not UTF-8", "stored as bytes").containsOnlyOnce("warning");
+    assertThat(refused.err()).contains("line 2 of stdin: it is not UTF-8", "--force");
     assertThat(stored("word").getValue()).isEqualTo("cafe");
     assertThat(stored("latin").getBytesValue().toByteArray())
         .isEqualTo("caf\u00e9".getBytes(StandardCharsets.ISO_8859_1));
     assertThat(stored("end").getValue()).isEqualTo("x");
     assertThat(key.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(key.err()).contains("line 3 of stdin: the key is not UTF-8");
+    assertThat(key.err()).contains("line 3 of stdin: it is not UTF-8");
     assertThat(fixture.cluster().store().applied()).hasSize(3);
   }
 

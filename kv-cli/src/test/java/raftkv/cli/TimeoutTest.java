@@ -71,7 +71,7 @@ class TimeoutTest {
 
   /** Each delay is above the time that the command gives a node by default. */
   @ParameterizedTest
-  @CsvSource({"load -, 2200, 0 of 0 entries", "upgrade, 5200, fake"})
+  @CsvSource({"load --force -, 2200, 0 of 0 entries", "upgrade, 5200, fake"})
   void slowNodeIsWaitedForAsLongAsTheTimeoutSays(String command, int millis, String printed) {
     fixture.cluster().node(1).slowDown(Duration.ofMillis(millis));
 

@@ -3,21 +3,15 @@ package raftkv.cli.load;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,7 +24,7 @@ import raftkv.client.ReadMode;
 import raftkv.client.fake.BusyMachine;
 import raftkv.testing.KvCluster;
 
-/** Files that are stored over existing keys: the refusal, the dry run, the advice and the undo. */
+/** Files that are stored over existing keys: the refusal, the dry run and the undo. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LiveKeysTest {
   private static final Map<String, String> BEFORE = Map.of("app/host", "db1", "app/port", "5432");
@@ -68,13 +62,13 @@ class LiveKeysTest {
         "put --from -|new 1\\napp/host \"db2\"",
         "put --from-file -|new 1\\napp/host \"db2\""
       })
-  void fileWithWarningsOverwritesOnlyIfForced(String command, String lines) {
+  void doubtfulFileIsStoredOnlyIfForced(String command, String lines) {
     String file = lines.replace("\\n", "\n");
 
     Call refused = call(command, file);
 
     assertThat(refused.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(refused.err()).contains("warning: line", "would overwrite 'app/host'", "--force");
+    assertThat(refused.err()).contains(" of stdin: it ", "--force");
     assertThat(stored()).isEqualTo(BEFORE);
 
     Call forced = call(command + " --force", file);
@@ -86,25 +80,17 @@ class LiveKeysTest {
   }
 
   @Test
-  void fileWithWarningsMayCreateKeysAndBeLoadedAgain() {
-    assertThat(call("load -", "app/host db1\nname \"x\"\n").code()).isZero();
-    assertThat(call("load -", "app/host db1\nname \"x\"\n").code()).isZero();
-    assertThat(stored()).containsEntry("name", "\"x\"");
-  }
+  void doubtInTheLastLineIsFoundBeforeAnyWrite() {
+    Call call = call("load -", "app/port 1\n" + lines("k", 200) + "# a comment\n");
 
-  /** The file has more entries than reads may be in flight. */
-  @Test
-  void overwriteInTheLastLineIsFoundBeforeAnyWrite() {
-    Call call = call("load -", "# a comment\n" + lines("k", 200) + "app/port 1\n");
-
-    assertThat(call.err()).contains("would overwrite 'app/port'");
+    assertThat(call.err()).contains("line 202 of stdin");
     assertThat(stored()).isEqualTo(BEFORE);
   }
 
   @Test
-  void acceptedFileIsResumedWithoutAnotherCheck() {
+  void forcedFileIsResumedWithThePrintedOptions() {
     String file = "name \"x\"\n";
-    String resume = after("resume with ", call("load --add-prefix new/ -", file));
+    String resume = after("resume with ", call("load --force --add-prefix new/ -", file));
     cluster.client().put("new/name", "changed since");
 
     assertThat(call("load - " + resume, file).code()).isZero();
@@ -174,23 +160,13 @@ class LiveKeysTest {
   @ParameterizedTest
   @ValueSource(strings = {"A=1", "{\n  \"a\": 1\n}", "db:\n  host: x"})
   void configurationPointsToSync(String file) {
-    assertThat(call("load - --dry-run", file).err()).contains("'kv-cli sync' reads");
+    assertThat(call("load - --dry-run", file).err()).contains("with 'kv-cli sync'");
   }
 
   @Test
   void undoOfADeleteOfEverythingIsNoDryRun() {
     undo(call("del --yes --prefix=", ""));
 
-    assertThat(stored()).isEqualTo(BEFORE);
-  }
-
-  @Test
-  void advisedSyncReadsTheFile(@TempDir Path directory) throws IOException {
-    Path file = Files.writeString(directory.resolve(".env"), "#\nhost=db2\n");
-
-    String advice = after("try: kv-cli ", call("load --add-prefix app/ " + file, ""));
-
-    assertThat(call("shell", advice).out()).contains("update\tapp/host");
     assertThat(stored()).isEqualTo(BEFORE);
   }
 
@@ -216,14 +192,13 @@ class LiveKeysTest {
     String command = "load - --dry-run --add-prefix app/";
 
     Call plain = call(command, file);
-    Call warned = call(command, file + "# a comment\n");
+    Call doubtful = call(command, file + "# a comment\n");
 
     assertThat(plain.code()).isZero();
     assertThat(plain.out())
         .isEqualTo(
             "update\tapp/host\ncreate\tapp/user\ndry run: 1 to create, 1 to update, 1 unchanged\n");
-    assertThat(warned.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(warned.out()).contains("create\tapp/#\n");
+    assertThat(doubtful.code()).isEqualTo(ExitCode.USAGE);
     assertThat(call(command + " --force", file + "# a comment\n").code()).isZero();
     assertThat(call(command + " -o json", "host db2\n").out().replace('"', '\''))
         .isEqualTo(
@@ -254,40 +229,6 @@ class LiveKeysTest {
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      quoteCharacter = '~',
-      value = {
-        "load -|# c<LF>A=1<LF>B=two words|--format properties",
-        "load --raw -|a = 1|--format properties",
-        "load -|A=1<LF>B=\"x\"|",
-        "load -|A=1<LF>B=x #why|",
-        "load -|A=1<LF>B=${A}|",
-        "load -|A=1<LF>export B=2|",
-        "load -|A=1<LF>[section]|",
-        "load -|A=1<LF>B=C:\\dir|",
-        "load -|a C:\\temp<LF>b C:\\dir|--raw",
-        "load -|a C:\\temp<LF>b\\sc 1|",
-        "load -|a C:\\temp<LF># c d|",
-        "load --format properties -|a=C:\\temp|",
-        "put --from -|A=\"x\"|"
-      })
-  void optionIsAdvisedOnlyIfItReadsTheWholeFile(
-      String command, String lines, @Nullable String option) {
-    String file = lines.replace("<LF>", "\n");
-
-    String messages = call(command, file).err().replaceAll("resume with .*", "");
-
-    assertThat(messages).contains("line ");
-    if (option == null) {
-      assertThat(messages).doesNotContain("--format", "--raw");
-    } else {
-      assertThat(messages).contains("use " + option);
-      assertThat(call("load - --dry-run " + option, file).err()).isEmpty();
-    }
-  }
-
-  @ParameterizedTest
   @CsvSource({
     "'\033[32mapp/host\tdb1\033[0m', color code",
     "'app/host\u200b\tdb1', U+200B ZERO WIDTH SPACE",
@@ -315,40 +256,6 @@ class LiveKeysTest {
 
     assertThat(revert.err()).doesNotContain("warning");
     assertThat(stored()).isEqualTo(Map.of("app/a,b=c", "1 2", "app/host", "\"db2\""));
-  }
-
-  @Test
-  @Tag("long")
-  void userWhoMayOnlyWriteNeedsForceOnlyAfterAWarning() {
-    try (KvCluster secured = KvCluster.start(1)) {
-      Map<String, String> environment =
-          Map.of(
-              "KV_ENDPOINTS",
-              secured.endpoint(1),
-              "KV_NEW_PASSWORD",
-              "secret123",
-              "KV_PASSWORD",
-              "secret123");
-      CLI.stdin(
-          """
-          user add root
-          user grant-role root root
-          user add ann
-          role add writer
-          role grant writer write app/ --prefix
-          user grant-role ann writer
-          auth enable
-          """
-              .getBytes(UTF_8));
-      assertThat(CLI.call(environment, "shell").code()).isZero();
-
-      CLI.stdin("app/a 1\n".getBytes(UTF_8));
-      assertThat(CLI.call(environment, "--user", "ann", "load", "-").code()).isZero();
-      CLI.stdin("app/a \"2\"\n".getBytes(UTF_8));
-      assertThat(CLI.call(environment, "--user", "ann", "load", "-").err())
-          .contains("without READ permission", "nothing was stored");
-      assertThat(CLI.call(environment, "--user", "ann", "load", "-", "--force").code()).isZero();
-    }
   }
 
   private static String lines(String keyPrefix, int count) {

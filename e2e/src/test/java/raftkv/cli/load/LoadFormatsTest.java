@@ -1,24 +1,21 @@
 package raftkv.cli.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,11 +23,10 @@ import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
 import raftkv.proto.kv.v1.Entry;
-import raftkv.testing.KvCluster;
 
 /**
  * Files in the formats of editors, spreadsheets and other programs. They are read correctly or
- * reported.
+ * refused.
  */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class LoadFormatsTest {
@@ -70,37 +66,29 @@ class LoadFormatsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "UTF-16LE, '\ufeff', UTF-16",
-    "UTF-16BE, '\ufeff', UTF-16",
-    "UTF-16LE, '', UTF-16LE",
-    "UTF-16BE, '', UTF-16BE",
-    "UTF-32LE, '\ufeff', UTF-32",
-    "UTF-32BE, '\ufeff', UTF-32",
-  })
-  void otherUnicodeIsRefusedByName(String charset, String mark, String name) {
+  @CsvSource({"UTF-16LE, '\ufeff'", "UTF-16BE, '\ufeff'", "UTF-16LE, ''", "UTF-32BE, '\ufeff'"})
+  void otherUnicodeIsRefusedEvenWithForce(String charset, String mark) {
     for (String text :
         new String[] {TEXT, "k v", "\u0420\u0443\u0441 \u0420\u0435\u043a\u0430\n"}) {
       for (String command : new String[] {"load", "put --from"}) {
-        Call call = load((mark + text).getBytes(Charset.forName(charset)), command);
+        Call call = load((mark + text).getBytes(Charset.forName(charset)), command, "--force");
 
         assertThat(call.code()).isEqualTo(ExitCode.USAGE);
-        assertThat(call.err())
-            .contains("stdin is " + name + ": convert it with")
-            .contains("'iconv -f " + name + " -t UTF-8'");
+        assertThat(call.err()).contains("line 1 of stdin: it is not UTF-8 text");
       }
     }
     assertThat(fixture.cluster().store().applied()).isEmpty();
   }
 
-  /** Any bytes are valid values, so the file is loaded with a warning. */
   @ParameterizedTest
   @ValueSource(strings = {"", "--raw"})
-  void oldCodePageIsStoredAsBytesWithAWarning(String option) {
-    Call call = load("a 1\nname Jos\u00e9\n", StandardCharsets.ISO_8859_1, option);
+  void oldCodePageIsStoredAsBytesOnlyWithForce(String option) {
+    String text = "a 1\nname Jos\u00e9\n";
 
-    assertThat(call.code()).isZero();
-    assertThat(call.err()).contains("line 2", "not UTF-8", "iconv");
+    assertThat(load(text, StandardCharsets.ISO_8859_1, option).err())
+        .contains("line 2 of stdin: it is not UTF-8 text");
+    assertThat(fixture.cluster().store().applied()).isEmpty();
+    assertThat(load(text, StandardCharsets.ISO_8859_1, "--force", option).code()).isZero();
     assertThat(fixture.cluster().store().applied()).hasSize(2);
   }
 
@@ -109,19 +97,19 @@ class LoadFormatsTest {
     Call call = load("a 1\nJos\u00e9 x\n", StandardCharsets.ISO_8859_1, "");
 
     assertThat(call.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(call.err()).contains("line 2 of stdin: the key is not UTF-8", "nothing was");
+    assertThat(call.err()).contains("line 2 of stdin: it is not UTF-8", "nothing was");
     assertThat(fixture.cluster().store().applied()).isEmpty();
   }
 
   @Test
   void rawLinesAreTakenAsTheyAre() {
     Call call =
-        load("path C:\\temp\\new\r\nre ^\\s*\\\\$\n\nk\\t  v \n", StandardCharsets.UTF_8, "--raw");
+        load("path C:\\temp\\new\r\nre ^\\s*\\\\$\n\nk\\t v\n", StandardCharsets.UTF_8, "--raw");
 
     assertThat(call.code()).isZero();
     assertThat(stored("path")).isEqualTo("C:\\temp\\new");
     assertThat(stored("re")).isEqualTo("^\\s*\\\\$");
-    assertThat(stored("k\\t")).isEqualTo(" v ");
+    assertThat(stored("k\\t")).isEqualTo("v");
   }
 
   /** Without --raw the same lines are different entries, so the load must not continue. */
@@ -164,41 +152,28 @@ class LoadFormatsTest {
         "\"full name\" John|quoted text",
         "name    John|columns",
         "'name John '|text with trailing whitespace",
-        "full\u00a0name John|text with an invisible character, U+00A0 NO-BREAK SPACE",
-        "path C:\\temp|text with a literal backslash",
-        "path \\\\server\\share|text with a literal backslash",
+        "name \"John|quoted text",
+        "a 1<CR>b 2|lines that end in a bare CR",
+        "path C:\\temp\\new|a Windows path",
+        "path \\\\server\\share|a Windows path",
+        "user CORP\\tom|text with a literal backslash",
       })
-  void lineInAnotherFormatIsLoadedWithAWarning(String line, String format) {
-    isLoadedWithAWarning(line, format);
-  }
+  void lineInAnotherFormatIsLoadedOnlyWithForce(String line, String format) {
+    String text = "k v\n" + line.replace("<CR>", "\r") + "\nl w\n";
 
-  @Test
-  void oldMacLineEndsCauseAWarning() {
-    isLoadedWithAWarning("a 1\rb 2", "lines that end in a bare CR");
-  }
+    Call call = load(text, StandardCharsets.UTF_8);
 
-  private void isLoadedWithAWarning(String line, String format) {
-    Call call = load("k v\n" + line + "\nl w\n", StandardCharsets.UTF_8);
-
-    assertThat(call.code()).as(call.err()).isZero();
-    assertThat(call.out()).isEqualTo("3 of 3 entries stored\n");
-    assertThat(call.err().lines().findFirst().orElseThrow())
-        .startsWith("kv-cli: warning: line 2 looks like " + format);
-    assertThat(call.err()).containsOnlyOnce("warning");
-    assertThat(fixture.cluster().store().applied()).hasSize(3);
-  }
-
-  /** Spreadsheets write such values. The second line becomes a separate entry. */
-  @Test
-  void quotedValueOnTwoLinesCausesAWarning() {
-    Call call = load("name \"John\nSmith the elder\"\n", StandardCharsets.UTF_8);
-
-    assertThat(call.err()).startsWith("kv-cli: warning: line 1 looks like quoted text");
+    assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call.err())
+        .startsWith("kv-cli: line 2 of stdin: it looks like " + format)
+        .contains("--force", "nothing was stored");
+    assertThat(fixture.cluster().store().applied()).isEmpty();
+    assertThat(load(text, StandardCharsets.UTF_8, "--force").out()).startsWith("3 of 3 entries");
   }
 
   @Test
   void onlySoManyKeysAreRememberedToFindRepetitions() throws IOException {
-    int max = FormatWarnings.MAX_REMEMBERED_KEYS;
+    int max = LoadFile.MAX_REMEMBERED_KEYS;
     String keys =
         IntStream.rangeClosed(1, max + 1).mapToObj(i -> i + " v\n").collect(Collectors.joining());
     byte[] bytes = (keys + (max + 1) + " w\n" + max + " w\n").getBytes(StandardCharsets.UTF_8);
@@ -206,21 +181,9 @@ class LoadFormatsTest {
     try (LoadFile file =
         LoadFile.open(
             "-", new ByteArrayInputStream(bytes), LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
-      assertThat(file.check().warnings())
-          .singleElement()
-          .asString()
-          .startsWith("warning: line " + (max + 3) + " looks like a key that");
+      assertThatThrownBy(() -> file.check(false))
+          .hasMessageStartingWith("line " + (max + 3) + " of stdin: an earlier line has the key");
     }
-  }
-
-  @Test
-  void eachFormatGetsOneWarning() {
-    Call call = load("# a b\n# c d\n# e f\nk \"v\"\n", StandardCharsets.UTF_8);
-
-    assertThat(call.err())
-        .containsOnlyOnce("like a comment")
-        .contains(
-            "line 1 and 2 more look like a comment", "warning: line 4 looks like quoted text");
   }
 
   @ParameterizedTest
@@ -236,7 +199,7 @@ class LoadFormatsTest {
         "' indented text'|indented text",
         "name\u00a0John|U+00A0 NO-BREAK SPACE",
         "path C:\\dir|use --raw",
-        "path \\x|use --raw",
+        "path \\x|write a backslash as",
       })
   void malformedLineIsRefusedWithAdvice(String line, String help) {
     Call call = load("k v\n" + line + "\n", StandardCharsets.UTF_8);
@@ -258,7 +221,7 @@ class LoadFormatsTest {
   }
 
   @Test
-  void plainLinesCauseNoWarning() {
+  void plainLinesAreAccepted() {
     String lines =
         "a v\nuser/1 {\"json\": [1, 2]}\nhost:port 10.0.0.1:80\nurl http://a/b?c=d\ntime 12:30\n"
             + "tab\tkey = value\nnothing \nlong "
@@ -273,39 +236,23 @@ class LoadFormatsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"load", "put --from"})
-  void blankLinesAreSkippedAndInvisibleCharactersReported(String command) {
-    Call call = load("a 1\rb 2\n \t\n\ufeffc 3\n".getBytes(StandardCharsets.UTF_8), command);
+  void blankLinesAreSkipped(String command) {
+    Call call = load("a 1\n \t\n\ufeffc 3\n".getBytes(StandardCharsets.UTF_8), command);
 
     assertThat(call.code()).isZero();
-    assertThat(call.err()).contains("line 1 looks like lines that end in a bare CR");
     assertThat(stored("c")).isEqualTo("3");
   }
 
   @ParameterizedTest
   @ValueSource(
       strings = {"load -", "load --format properties -", "put --from -", "put --from-file -"})
-  void inputWithoutEntriesGetsAWarning(String command) {
+  void inputWithoutEntriesIsRefused(String command) {
     fixture.stdin("\n".getBytes(StandardCharsets.UTF_8));
 
     Call call = fixture.call(command.split(" "));
 
-    assertThat(call.code()).isZero();
-    assertThat(call.err()).isEqualTo("kv-cli: warning: stdin has no entries\n");
-  }
-
-  /** Its zero bytes would make it look like UTF-16. */
-  @Test
-  @Tag("long")
-  void backupIsRefusedWithTheCommandThatReadsIt(@TempDir Path folder) {
-    String file = folder.resolve("x.snap").toString();
-    try (KvCluster cluster = KvCluster.builder().nodes(1).start()) {
-      cluster.client().put("k", "v");
-      fixture.call(Map.of("KV_ENDPOINTS", cluster.endpoint(1)), "backup", file);
-    }
-
-    Call load = fixture.call("load", file);
-
-    assertThat(load.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(load.err()).contains("is a backup: use 'kv-server restore'");
+    assertThat(call.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(call.err()).startsWith("kv-cli: stdin has no entries");
+    assertThat(fixture.call((command + " --force").split(" ")).code()).isZero();
   }
 }

@@ -303,14 +303,15 @@ class SyncTest {
   @CsvSource({"env,1", "json,2", "properties,3", "export,4"})
   void syncReadsWhatExportWrites(String format, long seed) {
     Random random = new Random(seed);
-    String alphabet = "an0u \t\r\n\f\\\\\"$(){}#!=:/*~é😀\u00a0\u0085\u2028\ufeff\001";
+    String alphabet = "an0u \t\r\n\f\\\\\"$(){}[;#!=:/*~é😀\u00a0\u0085\u2028\ufeff\001";
     boolean isEnv = format.equals("env");
     for (int round = 0; round < 8; round++) {
       String characters = alphabet + (!isEnv ? "'`\0" : round % 2 == 0 ? "'" : "`");
       List<TxnOperation> puts = new ArrayList<>();
       for (int i = 0; i < 60; i++) {
         String name = text(random, isEnv ? "aZ_" : characters) + "k" + i;
-        String value = text(random, characters) + (i % 3 == 0 ? "${a}" : "");
+        String value = text(random, characters) + (i % 3 == 0 ? "$${a}" : "");
+        value = i % 10 == 1 ? '"' + value + '"' : value;
         boolean isUnquotable = isEnv && value.contains("`") && value.endsWith("\\");
         puts.add(TxnOperation.put("from/" + name, isUnquotable ? value + "." : value));
       }
@@ -354,7 +355,7 @@ class SyncTest {
         "properties,\\xff 1,UTF-8"
       })
   void exportPrintsNothingIfTheFormatCannotHoldIt(String format, String line, String cause) {
-    run("load - --add-prefix app/", "x.y 1\n" + line);
+    run("load - --force --add-prefix app/", "x.y 1\n" + line);
 
     Call export = call("export app/ --format " + format, "");
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -35,7 +36,7 @@ final class Recipes {
   void follow() throws IOException {
     shell.install("git", "cp", "date");
     deployFromGit();
-    compareAndPromote();
+    shareABase();
     environment();
     filesFollowPrefix();
     cronJob();
@@ -64,10 +65,15 @@ final class Recipes {
     assertThat(test.valueOf("stage/db/password")).isEqualTo(PASSWORD);
   }
 
-  private void compareAndPromote() throws IOException {
-    client.put("prod/db/host", "db1");
+  private void shareABase() throws IOException {
     client.put("prod/dropped", "1");
-    assertThat(shell.run(script("compare-and-promote"))).contains("-db1", "+db2");
+    Files.writeString(directory.resolve("base.yaml"), "db:\n  host: db\n  password: " + PASSWORD);
+    Files.writeString(directory.resolve("stage.yaml"), "db: {host: db1}");
+    Files.writeString(directory.resolve("prod.yaml"), "db: {host: db2}");
+    shell.run(script("share-a-base-between-environments"));
+    assertThat(entries("stage/"))
+        .map(entry -> entry.value().toText())
+        .containsExactly("db1", PASSWORD);
     assertThat(entries("prod/"))
         .map(KvEntry::key)
         .containsExactly("prod/db/host", "prod/db/password");

@@ -30,11 +30,11 @@ final class SyncIT extends ExamplesFixture {
       # a comment
       export TEAM = Night Shift # another
       SITE: https://shop/#top
-      CART="${SITE}/cart \\${SITE} $$ \\"\\n\\q\\0101\\\\" # c
+      CART="${SITE}/cart \\${SITE} \\$\\$ \\"\\n\\q\\0101\\\\" # c
       RAW='${SITE} it\\'s \\\\ \\n\r
       second line'
       BARE=C:\\new\\${TEAM} $(id) $1 "x"\r
-      HASH= # not a comment
+      HASH=#not-a-comment
       SITE=
       """;
 

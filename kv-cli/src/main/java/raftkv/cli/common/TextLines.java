@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * all follow the same rules:
  *
  * <ul>
- *   <li>Input that is not text in UTF-8 or a compatible encoding is refused by name.
+ *   <li>A NUL is refused. UTF-16 and compressed files have one in their first line.
  *   <li>A line ends in LF or CRLF, and has a maximum length.
  *   <li>A byte-order mark is dropped from any line, because concatenation moves it there.
  * </ul>
@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * <p>It never waits for more than the current line: the writer of a pipe may wait for each result.
  */
 public final class TextLines {
-  private static final int SAMPLE_BYTES = 4_096;
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
 
   /** What a carriage return means if no line feed follows it. */
@@ -72,9 +71,7 @@ public final class TextLines {
    * @throws UsageError if the input is not text, or the line is too long
    */
   public byte @Nullable [] next() throws IOException {
-    if (number == 0) {
-      checkBeginning();
-    } else if (followsCr) {
+    if (followsCr) {
       skipLineFeed();
     }
     int next = in.read();
@@ -86,6 +83,9 @@ public final class TextLines {
     for (; next >= 0 && !endsLine(next); next = in.read()) {
       if (length > maxLineBytes) {
         throw tooLong(number);
+      }
+      if (next == 0) {
+        throw mistake(number, Utf8.NOT_TEXT);
       }
       if (length == line.length) {
         line = Arrays.copyOf(line, 2 * length);
@@ -107,7 +107,7 @@ public final class TextLines {
   public String text(byte[] bytes, long lineNumber) {
     String text = Utf8.text(bytes, 0, bytes.length);
     if (text == null) {
-      throw mistake(lineNumber, "it is not UTF-8: " + Utf8.CONVERT);
+      throw mistake(lineNumber, Utf8.NOT_TEXT);
     }
     return text;
   }
@@ -129,14 +129,6 @@ public final class TextLines {
 
   private boolean endsLine(int next) {
     return next == '\n' || (next == '\r' && bareCr == BareCr.ENDS_LINE);
-  }
-
-  private void checkBeginning() throws IOException {
-    byte[] sample = new byte[SAMPLE_BYTES];
-    in.mark(SAMPLE_BYTES);
-    int length = in.read(sample);
-    in.reset();
-    Utf8.checkBeginning(Arrays.copyOf(sample, Math.max(0, length)), name);
   }
 
   private void skipLineFeed() throws IOException {

@@ -125,6 +125,8 @@ final class ConfigExport {
       char next = text.charAt(at);
       boolean isAtEdge = at == 0 || at == text.length() - 1;
       String special = isName ? "\\# =:!" : isAtEdge ? "\\# " : "\\#";
+      // Unescaped, these would make the line look like another format.
+      special += at > 0 ? "" : isName ? ";/[{\"'" : "\"'";
       if (next < ' ' || next > '~') {
         escaped.append("\\u").append(HexFormat.of().toHexDigits(next));
       } else {

@@ -1,33 +1,72 @@
 package raftkv.cli.load;
 
+import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.BulkRequests;
+import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
-import raftkv.cli.load.LoadPreview.Effect;
+import raftkv.client.KvEntry;
+import raftkv.client.ReadMode;
 
-/** The output of {@code load --dry-run}, which has the form of revert's. */
+/**
+ * {@code load --dry-run}: compares the entries of a file with the cluster, in order, and prints
+ * what revert would. It holds only the entries whose reads are in flight.
+ */
 final class DryRun {
+  /** What storing an entry would do to the current value. */
+  private enum Effect {
+    CREATE,
+    UPDATE,
+    UNCHANGED
+  }
+
+  private final RootCommand root;
   private final ResultPrinter printer;
   private final PrintStream out;
+  private final BulkRequests reads = new BulkRequests(BulkRequests.LARGE_RESPONSES);
   private final long[] counts = new long[Effect.values().length];
-  private @Nullable String firstUpdated;
 
   DryRun(RootCommand root) {
+    this.root = root;
     this.printer = new ResultPrinter(root);
     this.out = root.terminal().out();
   }
 
+  int run(LoadFile file) throws IOException {
+    try (LoadFile.Lines lines = file.lines()) {
+      for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
+        compare(entry);
+      }
+    }
+    int code = reads.end(printer);
+    printSummary();
+    return code;
+  }
+
+  private void compare(LoadEntry entry) {
+    reads.send(
+        () -> {
+          var read = root.client().async().get(entry.key(), ReadMode.LINEARIZABLE);
+          return () -> {
+            KvEntry now = Futures.on(read).entry();
+            boolean isSame = now != null && now.value().equals(entry.value());
+            list(
+                entry.key(),
+                now == null ? Effect.CREATE : isSame ? Effect.UNCHANGED : Effect.UPDATE);
+            return ExitCode.DONE;
+          };
+        });
+  }
+
   /** Counts an entry, and lists it if it would change its key. */
-  void list(String key, Effect effect) {
+  private void list(String key, Effect effect) {
     counts[effect.ordinal()]++;
     if (effect == Effect.UNCHANGED) {
       return;
-    }
-    if (effect == Effect.UPDATE && firstUpdated == null) {
-      firstUpdated = key;
     }
     if (printer.isJson()) {
       out.println(new Json().with("operation", name(effect)).withKey("key", key));
@@ -38,12 +77,7 @@ final class DryRun {
     }
   }
 
-  /** The first key whose value would be replaced, or null if there is none. */
-  @Nullable String firstUpdated() {
-    return firstUpdated;
-  }
-
-  void printSummary() {
+  private void printSummary() {
     Json json = new Json();
     for (Effect effect : Effect.values()) {
       json.with(name(effect), counts[effect.ordinal()]);

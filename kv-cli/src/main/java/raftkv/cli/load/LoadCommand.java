@@ -24,9 +24,8 @@ import raftkv.cli.common.UsageError;
     customSynopsis = "kv-cli load [options] FILE|-",
     footer = {
       "",
-      "A line that may not mean what it says causes a warning. A file with warnings is refused if"
-          + " it would overwrite a value (exit code 2). The command that undoes a load is printed"
-          + " on stderr.",
+      "A doubtful line, such as one of CSV or YAML, is refused too. So is \\t, \\n or \\r unless a"
+          + " tab follows the key. The command that undoes a load is printed on stderr.",
       "Default --timeout: 30s per entry.",
     })
 public final class LoadCommand implements Subcommand {
@@ -63,7 +62,9 @@ public final class LoadCommand implements Subcommand {
   @Option(names = "--dry-run", description = "List the keys that would change, and write nothing.")
   private boolean dryRun;
 
-  @Option(names = "--force", description = "Overwrite values even if the file causes warnings.")
+  @Option(
+      names = "--force",
+      description = "Accept doubtful lines, repeated keys and an empty file.")
   private boolean force;
 
   enum Syntax {

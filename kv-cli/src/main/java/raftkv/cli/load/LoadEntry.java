@@ -90,8 +90,7 @@ public record LoadEntry(String key, KvValue value, int bytes) {
     byte[] value = part(line, marked ? begin + BYTES.length() : begin, length, style);
     checkSizes(key, value, limits);
     if (Utf8.text(line, 0, blank) == null) {
-      throw new UsageError(
-          "the key is not UTF-8: convert the file, for example with iconv, or write a binary key with \\xHH escapes");
+      throw new UsageError(Utf8.NOT_TEXT);
     }
     return new LoadEntry(
         Keys.of(key), marked ? KvValue.of(value) : Utf8.value(value), key.length + value.length);
@@ -101,7 +100,7 @@ public record LoadEntry(String key, KvValue value, int bytes) {
   private static @Nullable LoadEntry parseProperty(byte[] line, int length, Limits limits) {
     String text = Utf8.text(line, 0, length);
     if (text == null) {
-      throw new UsageError("it is not UTF-8: " + Utf8.CONVERT);
+      throw new UsageError(Utf8.NOT_TEXT);
     }
     Properties parsed = new Properties();
     try {
@@ -162,23 +161,25 @@ public record LoadEntry(String key, KvValue value, int bytes) {
 
   /**
    * Returns the line from which {@link #parse} reads the entry. If the line looks like another
-   * format, key and value start with an escape, so that load prints no warning even if the export's
-   * marks were filtered out.
+   * format, the value starts with an escape, so that load accepts it even if the export's marks
+   * were filtered out. The key does only if that is not enough, because a filter would miss it.
    */
   static String line(KvEntry entry) {
     String key = Escapes.ofKey(entry.key());
     String value =
         ExportFormat.value(entry.value().toBytes(), entry.value() instanceof KvValue.Text);
     String line = key + '\t' + value;
-    OtherFormat resembled = OtherFormat.of(line, Style.ESCAPED, false);
-    return resembled == null || resembled == OtherFormat.BACKSLASH
-        ? line
-        : withEscapedBeginning(key) + '\t' + withEscapedBeginning(value);
+    if (OtherFormat.doubtAbout(line, Style.ESCAPED, false) == null) {
+      return line;
+    }
+    String rest = '\t' + withEscapedBeginning(value);
+    boolean isEnough = OtherFormat.doubtAbout(key + rest, Style.ESCAPED, false) == null;
+    return (isEnough ? key : withEscapedBeginning(key)) + rest;
   }
 
   private static String withEscapedBeginning(String part) {
     if (part.isEmpty() || part.startsWith("\\")) {
-      return part;
+      return part.startsWith("\\\\") ? "\\x5c" + part.substring(2) : part;
     }
     int first = part.codePointAt(0);
     StringBuilder escaped = new StringBuilder(part.length() + 16);

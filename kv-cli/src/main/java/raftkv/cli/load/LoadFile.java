@@ -11,8 +11,10 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Input;
@@ -29,6 +31,12 @@ import raftkv.export.ExportFormat;
  * be read only once, such as stdin or a pipe, is copied to a temporary file.
  */
 public final class LoadFile implements AutoCloseable {
+  /** The end of a message about a line that --force would accept. */
+  public static final String OR_FORCE = "; --force skips this check";
+
+  /** To find a repeated key. Later keys are compared with these, which take about 6 MB. */
+  static final int MAX_REMEMBERED_KEYS = 100_000;
+
   private final String name;
   private final Path path;
   private final boolean temporary;
@@ -41,9 +49,8 @@ public final class LoadFile implements AutoCloseable {
    *
    * @param entries the number of entries
    * @param digest the hash of the contents, the style and the key prefix, in hex
-   * @param warnings the messages about lines that may not mean what they say
    */
-  public record Facts(long entries, String digest, List<String> warnings) {}
+  public record Facts(long entries, String digest) {}
 
   private LoadFile(
       String name,
@@ -105,29 +112,52 @@ public final class LoadFile implements AutoCloseable {
   /**
    * Reads and checks all lines.
    *
-   * @throws UsageError for the first malformed line
+   * @param force whether doubtful lines, repeated keys and an empty file are accepted
+   * @throws UsageError for the first line that is refused
    */
-  public Facts check() throws IOException {
+  public Facts check(boolean force) throws IOException {
     try (Lines lines = lines()) {
-      FormatWarnings doubts = new FormatWarnings();
+      Set<Long> keys = new HashSet<>();
       long entries = 0;
       for (LoadEntry entry = lines.nextOrLeased(); entry != null; entry = lines.nextOrLeased()) {
         entries += lines.isLeased() ? 0 : 1;
-        doubts.add(lines, entry);
+        if (!force) {
+          lines.refuseIfDoubtful(OR_FORCE);
+          refuseIfRepeated(entry.key(), keys, lines);
+        }
       }
-      return new Facts(entries, lines.digest(), doubts.messages());
+      if (entries == 0 && !force && !lines.isExport(true)) {
+        throw noEntries(name);
+      }
+      return new Facts(entries, lines.digest());
     } catch (UsageError bad) {
       throw new UsageError(bad.getMessage() + " (nothing was stored)");
     }
   }
 
-  public Lines lines() throws IOException {
-    return lines(style);
+  /**
+   * "New York 1" and "New Jersey 2" repeat a key. Properties and joined exports do so on purpose.
+   */
+  private void refuseIfRepeated(String key, Set<Long> hashes, Lines lines) {
+    if (style == LoadEntry.Style.PROPERTIES || lines.isExport(false) || lines.isLeased()) {
+      return;
+    }
+    long hash = 1;
+    for (int at = 0; at < key.length(); at++) {
+      hash = hash * 1_000_003 + key.charAt(at);
+    }
+    if (hashes.size() < MAX_REMEMBERED_KEYS ? !hashes.add(hash) : hashes.contains(hash)) {
+      throw lines.mistake("an earlier line has the key '" + key + "' too: remove one" + OR_FORCE);
+    }
   }
 
-  /** Reads the file as if it had another syntax. */
-  Lines lines(LoadEntry.Style assumed) throws IOException {
-    return new Lines(Files.newInputStream(path), name, assumed, limits, keyPrefix);
+  /** An empty input usually means that the command that produced it has failed. */
+  public static UsageError noEntries(String name) {
+    return new UsageError(name + " has no entries: check what produced it" + OR_FORCE);
+  }
+
+  public Lines lines() throws IOException {
+    return new Lines(Files.newInputStream(path), name, style, limits, keyPrefix);
   }
 
   private static MessageDigest sha256() {
@@ -154,6 +184,7 @@ public final class LoadFile implements AutoCloseable {
     private final LoadEntry.Style style;
     private final LoadEntry.Limits limits;
     private final String keyPrefix;
+    private final boolean isNamedProperties;
     private final List<byte[]> prefixes = new ArrayList<>();
     private byte[] line = {};
     private int length;
@@ -184,6 +215,9 @@ public final class LoadFile implements AutoCloseable {
       this.name = name;
       this.style = style;
       this.limits = limits;
+      isNamedProperties =
+          style == LoadEntry.Style.PROPERTIES
+              && ConfigFormat.ofName(name) == ConfigFormat.PROPERTIES;
       if (style != LoadEntry.Style.ESCAPED) {
         digest.update((byte) (style == LoadEntry.Style.RAW ? 'r' : 'p'));
       }
@@ -211,20 +245,26 @@ public final class LoadFile implements AutoCloseable {
       return HexFormat.of().formatHex(digest.digest());
     }
 
-    /** Returns the format that the last line resembles, or null if it looks like an entry. */
-    @Nullable OtherFormat otherFormat() {
-      String decoded = Utf8.text(line, 0, length);
-      return decoded == null ? OtherFormat.CODE_PAGE : OtherFormat.of(decoded, style, insideExport);
+    /**
+     * Refuses the last line if it may not mean what it says.
+     *
+     * @param otherRemedy is appended to the message
+     */
+    public void refuseIfDoubtful(String otherRemedy) {
+      String doubt = doubt();
+      if (doubt != null) {
+        throw mistake(doubt + otherRemedy);
+      }
     }
 
-    /** Returns what the last line looks like, and what to do about it. */
-    String describe(OtherFormat format) {
-      return format.title(written(), style) + " (" + format.help() + ")";
-    }
-
-    /** The last line, before its escapes are decoded. */
-    String written() {
-      return new String(line, 0, length, StandardCharsets.UTF_8);
+    private @Nullable String doubt() {
+      String written = Utf8.text(line, 0, isLeased() ? endOfText() : length);
+      if (written == null) {
+        return Utf8.NOT_TEXT;
+      }
+      // A mark is judged as a key without a value.
+      return OtherFormat.doubtAbout(
+          isLeased() ? written + '\t' : written, style, insideExport || isNamedProperties);
     }
 
     /** Returns the next entry, or null at the end. */
@@ -333,9 +373,9 @@ public final class LoadFile implements AutoCloseable {
         LoadEntry entry = LoadEntry.parse(line, length, style, limits);
         return entry == null || keyPrefix.isEmpty() ? entry : entry.under(keyPrefix, limits);
       } catch (UsageError bad) {
-        OtherFormat other = style == LoadEntry.Style.PROPERTIES ? null : otherFormat();
         String what = String.valueOf(bad.getMessage());
-        throw mistake(other == null ? what : what + "; it looks like " + describe(other));
+        String doubt = style == LoadEntry.Style.PROPERTIES ? null : doubt();
+        throw mistake(doubt == null || doubt.equals(what) ? what : what + "; " + doubt);
       }
     }
 

@@ -37,11 +37,6 @@ record LoadIdentity(String clientId, @Nullable Long sessionStart, boolean isFres
     return new LoadIdentity(id, appliedIndex, true);
   }
 
-  /** Whether an earlier load printed this id, which it does only once it has accepted the file. */
-  boolean resumesAcceptedFile() {
-    return !isFresh && GENERATED.matcher(clientId).matches();
-  }
-
   /**
    * Creates the identity that the user gave.
    *

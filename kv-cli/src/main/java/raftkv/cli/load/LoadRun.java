@@ -1,8 +1,6 @@
 package raftkv.cli.load;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,7 +42,7 @@ public final class LoadRun {
    * How a file is loaded.
    *
    * @param keyPrefix is put before each key
-   * @param force whether a file with warnings may overwrite keys
+   * @param force whether doubtful lines are accepted
    */
   public record Options(LoadEntry.Style style, String keyPrefix, boolean force, boolean dryRun) {}
 
@@ -64,7 +62,6 @@ public final class LoadRun {
     if (clientId == null && sessionStart != null) {
       throw new UsageError("--session-start requires --client-id");
     }
-    pointToSync();
     StatusResponse status;
     try {
       status = anyStatus(root.client(ENTRY_TIMEOUT, CallStyle.PIPELINE).cluster());
@@ -78,83 +75,16 @@ public final class LoadRun {
             orElse(said.getMaxValueBytes(), DEFAULT_VALUE_BYTES));
     try (LoadFile file =
         LoadFile.open(name, root.terminal().in(), options.style(), limits, options.keyPrefix())) {
-      LoadFile.Facts facts = check(file);
-      boolean mayOverwrite = options.force() || facts.warnings().isEmpty();
+      LoadFile.Facts facts = file.check(options.force());
       if (options.dryRun()) {
-        return dryRun(file, mayOverwrite);
+        return new DryRun(root).run(file);
       }
       LoadIdentity identity =
           clientId == null
               ? LoadIdentity.fresh(status.getHeader().getAppliedIndex(), facts.digest())
               : LoadIdentity.given(clientId, sessionStart, facts, file.name());
-      if (!mayOverwrite && !identity.resumesAcceptedFile()) {
-        compare(file, LoadPreview.refusingOverwrites(root));
-      }
       return load(file, facts, identity, orElse(said.getSessionWindow(), DEFAULT_WINDOW));
     }
-  }
-
-  /** Other files are recognized by their lines: see {@link OtherFormat}. */
-  private void pointToSync() {
-    if (ConfigFormat.ofName(name) != null || Files.isDirectory(Path.of(name))) {
-      String prefix =
-          options.keyPrefix().endsWith("/") ? CommandText.word(prefixArgument()) : "PREFIX/";
-      String command =
-          CommandText.kvCli(root)
-              + (root.escapesKeys() ? " --escape-keys" : "")
-              + " sync "
-              + prefix
-              + " "
-              + CommandText.option("--from", name);
-      root.terminal()
-          .message(
-              "kv-cli: to deploy configuration in one transaction, try: " + command + " --dry-run");
-    }
-  }
-
-  private String prefixArgument() {
-    return root.escapesKeys() ? Escapes.ofKey(options.keyPrefix()) : options.keyPrefix();
-  }
-
-  /** Checks all lines, and prints the warnings. */
-  private LoadFile.Facts check(LoadFile file) throws IOException {
-    LoadFile.Facts facts;
-    try {
-      facts = file.check();
-    } catch (UsageError malformed) {
-      String advice = StyleAdvice.about(file, options.style());
-      throw advice == null ? malformed : new UsageError(malformed.getMessage() + "; " + advice);
-    }
-    facts.warnings().forEach(root::note);
-    String advice = facts.warnings().isEmpty() ? null : StyleAdvice.about(file, options.style());
-    if (advice != null) {
-      root.note(advice);
-    }
-    if (facts.entries() == 0) {
-      root.note(FormatWarnings.noEntries(file.name()));
-    }
-    return facts;
-  }
-
-  /** Lists the changes, and then fails if the load would be refused. */
-  private int dryRun(LoadFile file, boolean mayOverwrite) throws IOException {
-    DryRun changes = new DryRun(root);
-    compare(file, new LoadPreview(root, changes::list));
-    changes.printSummary();
-    String updated = changes.firstUpdated();
-    if (updated != null && !mayOverwrite) {
-      throw LoadPreview.refusal(updated);
-    }
-    return ExitCode.DONE;
-  }
-
-  private static void compare(LoadFile file, LoadPreview preview) throws IOException {
-    try (LoadFile.Lines lines = file.lines()) {
-      for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
-        preview.add(entry.key(), entry.value());
-      }
-    }
-    preview.finish();
   }
 
   private int load(LoadFile file, LoadFile.Facts facts, LoadIdentity identity, int width)
@@ -199,8 +129,9 @@ public final class LoadRun {
   }
 
   private String resumeOptions(LoadIdentity identity) {
-    String prefix = prefixArgument();
+    String prefix = root.escapesKeys() ? Escapes.ofKey(options.keyPrefix()) : options.keyPrefix();
     return options.style().option
+        + (options.force() ? "--force " : "")
         + (prefix.isEmpty() ? "" : CommandText.option("--add-prefix", prefix) + " ")
         + CommandText.option("--client-id", identity.clientId());
   }

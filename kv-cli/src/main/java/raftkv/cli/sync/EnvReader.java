@@ -7,14 +7,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.Input;
+import raftkv.cli.common.InvisibleCharacters;
 import raftkv.client.KvValue;
 
 /**
  * Reads a .env file as Docker Compose does, except that the result never depends on the
- * environment: {@code ${NAME}} must be set in an earlier line, and other expansions are refused.
+ * environment: {@code ${NAME}} must be set in an earlier line, and other expansions are refused. So
+ * is {@code $$}, which is one $ to Compose, but two to the dotenv of Node and Python.
  *
  * <pre>
- * value    ends at                    escapes                     ${NAME} and $$
+ * value    ends at                    escapes                     ${NAME}
  * bare     " #", or the line's end    none                        yes
  * '...'    the quote, in any line     \'                          no
  * "..."    the quote, in any line     \" \\ \$ \n \0101 and such  yes
@@ -27,9 +29,11 @@ final class EnvReader {
       Pattern.compile(
           "(?U:\\s*+)(?:export\\s++)?+([\\p{L}\\p{N}_.\\[\\]-]++)" + BLANKS + "[=:]" + BLANKS);
   private static final Pattern TRAILING_BLANKS = Pattern.compile("(?U)(?<!\\s)\\s++\\z");
-  private static final Pattern ESCAPE = Pattern.compile("\\\\([abfnrtv\"\\\\$]|0\\d{0,3})");
-  private static final Pattern EXPANSION =
-      Pattern.compile("\\$(?:\\$|\\{([A-Za-z_]\\w*+)}|[{A-Za-z_])");
+  private static final String DOLLAR =
+      "\\$(?:(?<twice>\\\\?\\$)|\\{(?<name>[A-Za-z_]\\w*+)}|[{A-Za-z_])";
+  private static final Pattern IN_BARE = Pattern.compile(DOLLAR);
+  private static final Pattern IN_QUOTES =
+      Pattern.compile(DOLLAR + "|\\\\(?:[abfnrtv\"\\\\$]|0\\d{0,3})");
 
   private final SourceText text;
   private final InputStream in;
@@ -84,12 +88,16 @@ final class EnvReader {
     String value =
         TRAILING_BLANKS.matcher(comment < 0 ? rest : rest.substring(0, comment)).replaceFirst("");
     if (value.startsWith("# ") || value.contains("\t#")) {
-      source.warn(
-          "warning: line "
-              + line
-              + ": as in Compose, the # is part of the value; put a comment on a line of its own");
+      throw source.mistake(
+          line,
+          "the # may start a comment or be data: put a comment on a line of its own, or the value in single quotes");
     }
-    return expanded(value);
+    String invisible = InvisibleCharacters.inValue(value);
+    if (invisible != null) {
+      throw source.mistake(
+          line, "it has an invisible character, " + invisible + ": remove it, or quote the value");
+    }
+    return expanded(value, IN_BARE);
   }
 
   private String quoted(String first) throws IOException {
@@ -111,7 +119,7 @@ final class EnvReader {
                   + quote
                   + " inside it");
         }
-        return quote == '"' ? expanded(unescaped(value)) : value.toString();
+        return quote == '"' ? expanded(value, IN_QUOTES) : value.toString();
       }
       value.append('\n');
     }
@@ -131,19 +139,10 @@ final class EnvReader {
     return at;
   }
 
-  private String unescaped(CharSequence value) {
-    return ESCAPE
-        .matcher(value)
-        .replaceAll(found -> Matcher.quoteReplacement(meaning(found.group(1))));
-  }
-
   private String meaning(String escape) {
-    int simple = "abfnrtv\"\\".indexOf(escape);
+    int simple = "abfnrtv\"\\$".indexOf(escape);
     if (simple >= 0) {
-      return "\007\b\f\n\r\t\013\"\\".substring(simple, simple + 1);
-    }
-    if (escape.equals("$")) {
-      return "$$";
+      return "\007\b\f\n\r\t\013\"\\$".substring(simple, simple + 1);
     }
     if (!escape.matches("0[0-3][0-7]{2}")) {
       throw source.mistake(line, "\\0 requires three octal digits; write a backslash as \\\\");
@@ -151,27 +150,28 @@ final class EnvReader {
     return Character.toString(Integer.parseInt(escape, 8));
   }
 
-  private String expanded(String value) {
+  private String expanded(CharSequence value, Pattern syntax) {
     StringBuilder result = new StringBuilder();
-    Matcher found = EXPANSION.matcher(value);
+    Matcher found = syntax.matcher(value);
     while (found.find()) {
+      String written = found.group();
       found.appendReplacement(result, "");
-      result.append(found.group().equals("$$") ? "$" : variable(found.group(1)));
+      result.append(written.startsWith("$") ? variable(found) : meaning(written.substring(1)));
       checkLength(result);
     }
     return found.appendTail(result).toString();
   }
 
-  private String variable(@Nullable String name) {
+  /** The message quotes nothing, because this may be a part of a password. */
+  private String variable(Matcher dollar) {
+    String name = dollar.group("name");
     KvValue value = name == null ? null : source.get(name);
     if (value == null) {
       String what =
-          name == null
-              ? "only ${NAME} from an earlier line is expanded: use that form"
-              : "${"
-                  + name
-                  + "} is not set in an earlier line, and the environment is not read: set it";
-      throw source.mistake(line, what + ", or put the value in single quotes to keep the $");
+          dollar.group("twice") != null
+              ? "$$ is one $ to some programs, and two to others"
+              : "only a ${NAME} from an earlier line is expanded, and the environment is not read";
+      throw source.mistake(line, what + ": to keep each $, put the value in single quotes");
     }
     return value.toText();
   }

@@ -2,7 +2,6 @@ package raftkv.cli.sync;
 
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.load.FormatWarnings;
 import raftkv.cli.load.LoadEntry;
 import raftkv.cli.load.LoadFile;
 import raftkv.cli.undo.ExportedState;
@@ -14,30 +13,21 @@ import raftkv.client.KvEntry;
 final class LineFormats {
   private LineFormats() {}
 
-  /** The format has one definition, so a line that looks odd only causes a warning. */
   static void readProperties(SourceText text, Source source) throws IOException {
-    FormatWarnings doubts = new FormatWarnings();
     try (LoadFile.Lines lines = lines(text, source, LoadEntry.Style.PROPERTIES)) {
       for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
-        doubts.add(lines, entry);
+        lines.refuseIfDoubtful("");
         source.set(lines.number(), entry.key(), entry.value());
       }
     }
-    doubts.messages().forEach(source::warn);
   }
 
-  /** No export causes a warning, so one that does was damaged, and is refused. */
   static void readExport(SourceText text, Source source, @Nullable String stripPrefix)
       throws IOException {
-    FormatWarnings doubts = new FormatWarnings();
     try (LoadFile.Lines lines = lines(text, source, LoadEntry.Style.ESCAPED)) {
       ExportedState state = new ExportedState(lines, source.name(), KeyRange.all());
       for (KvEntry entry = state.next(); entry != null; entry = state.next()) {
-        doubts.add(lines, new LoadEntry(entry.key(), entry.value(), 0));
-        if (!doubts.messages().isEmpty()) {
-          doubts.messages().forEach(source::warn);
-          throw lines.mistake("it may be misread: correct it, or export again");
-        }
+        lines.refuseIfDoubtful(", or export again");
         String old = stripPrefix == null ? ownPrefix(lines) : stripPrefix;
         String key = source.strip(lines.number(), entry.key(), old);
         source.add(lines.number(), key, entry.value(), entry.leaseId() != 0);

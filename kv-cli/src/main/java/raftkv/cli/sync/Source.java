@@ -4,7 +4,9 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.CommandText;
 import raftkv.cli.common.UsageError;
@@ -27,20 +29,24 @@ final class Source {
   /** For a mistake that is not in one line. */
   static final long NO_LINE = 0;
 
+  /** Spring Boot applies a document with such a key only under that condition. */
+  private static final Pattern ACTIVATION =
+      Pattern.compile("(?i)spring[./]config[./]activate[./](on[-_]?profile([./\\[]\\d+]?)?$)?");
+
+  private static final String PROFILE_OF_PREFIX = "(,[^,/]+)?/$";
+
   private final String name;
   private final String prefix;
   private final LoadEntry.Limits limits;
-  private final Consumer<String> warnings;
   private final TreeMap<byte[], Value> entries = new TreeMap<>(Arrays::compareUnsigned);
   private long bytes;
 
   private record Value(KvValue value, long line, boolean isLeased) {}
 
-  Source(String name, String prefix, LoadEntry.Limits limits, Consumer<String> warnings) {
+  Source(String name, String prefix, LoadEntry.Limits limits) {
     this.name = name;
     this.prefix = prefix;
     this.limits = limits;
-    this.warnings = warnings;
   }
 
   String name() {
@@ -49,6 +55,15 @@ final class Source {
 
   int size() {
     return entries.size();
+  }
+
+  /** Of keys and values. */
+  long bytes() {
+    return bytes;
+  }
+
+  Stream<String> keys() {
+    return entries.keySet().stream().map(Keys::of);
   }
 
   /** Adds an entry, and refuses a second one with its key. */
@@ -77,11 +92,33 @@ final class Source {
     } catch (UsageError tooLarge) {
       throw mistake(value.line(), "shorten '" + key + "': " + tooLarge.getMessage());
     }
+    checkActivation(key, value);
     Value earlier = entries.put(keyBytes, value);
     bytes += keyBytes.length + valueBytes.length;
     checkLimit(value.line(), entries.size(), ConfigFormat.MAX_KEYS, "keys");
     checkLimit(value.line(), bytes, ConfigFormat.MAX_BYTES, "bytes of keys and values");
     return earlier;
+  }
+
+  /** Keys have no conditions: they would apply to everybody who imports the prefix. */
+  private void checkActivation(String key, Value value) {
+    Matcher activation = ACTIVATION.matcher(key);
+    if (!activation.lookingAt()) {
+      return;
+    }
+    String profile = activation.group(1) == null ? "" : value.value().toText().strip();
+    if (!prefix.endsWith("," + profile + "/") || profile.isEmpty()) {
+      throw mistake(
+          value.line(),
+          ("'" + key + "' would be ignored, and the settings would always apply: ")
+              + ("sync them from a file of their own to " + prefixOf(profile)));
+    }
+  }
+
+  /** Where the Spring Boot starter reads a profile's keys. A placeholder replaces an expression. */
+  String prefixOf(String profile) {
+    String name = profile.matches("[\\w.-]+") ? profile : "PROFILE";
+    return "'" + prefix.replaceFirst(PROFILE_OF_PREFIX, "") + "," + name + "/'";
   }
 
   /** Returns a key of another store without its old prefix. */
@@ -135,10 +172,6 @@ final class Source {
 
   UsageError mistake(long line, String what) {
     return new UsageError((line == NO_LINE ? "" : "line " + line + " of ") + name + ": " + what);
-  }
-
-  void warn(String message) {
-    warnings.accept(message);
   }
 
   /** Returns the entries under the prefix, as the target of a plan. */

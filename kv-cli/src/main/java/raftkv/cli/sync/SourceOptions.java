@@ -5,7 +5,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.EnumSet;
-import java.util.function.Consumer;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import raftkv.cli.common.Input;
@@ -21,8 +21,9 @@ final class SourceOptions {
       names = "--from",
       required = true,
       paramLabel = "SOURCE",
-      description = "A file or a folder; - for stdin.")
-  private String name = "";
+      description =
+          "A file or a folder; - for stdin. Repeat it to merge JSON or YAML files: later ones win.")
+  private List<String> names = List.of();
 
   @Option(
       names = "--format",
@@ -36,8 +37,9 @@ final class SourceOptions {
       description = "For consul, etcd and export: remove this prefix from each key.")
   private @Nullable String stripPrefix;
 
+  /** The source that is stdin, or else the first. */
   String name() {
-    return name;
+    return names.stream().filter(Input::isStdin).findFirst().orElse(names.get(0));
   }
 
   /**
@@ -45,38 +47,80 @@ final class SourceOptions {
    *
    * @throws UsageError if it is invalid, empty or too large
    */
-  Source read(InputStream stdin, String prefix, LoadEntry.Limits limits, Consumer<String> warnings)
-      throws IOException {
-    if (name.isEmpty()) {
+  Source read(InputStream stdin, String prefix, LoadEntry.Limits limits) throws IOException {
+    if (names.contains("")) {
       // Java would read the working directory, for a script whose variable is not set.
       throw new UsageError("--from is empty: name a file or a folder");
     }
+    String name = name();
     if (Input.isStdin(name) && stdin instanceof Input.Paragraph) {
       throw new UsageError("in the shell, an empty line would cut off --from -: name a file");
     }
-    Source source = new Source(Input.isStdin(name) ? "stdin" : name, prefix, limits, warnings);
-    if (Input.isStdin(name)) {
-      read(SourceText.read(stdin, source), source);
-    } else if (Files.isDirectory(Path.of(name))) {
+    List<String> titles = names.stream().map(SourceOptions::title).toList();
+    Source source = new Source(String.join(" + ", titles), prefix, limits);
+    if (names.size() > 1) {
+      Merge merge = new Merge(source);
+      for (String each : names) {
+        addTo(merge, each, stdin, new Source(title(each), prefix, limits));
+      }
+      merge.finish();
+    } else if (isFolder(name)) {
       if (format != null || stripPrefix != null) {
         throw new UsageError(name + " is a folder: omit --format and --strip-prefix");
       }
       FolderReader.read(Path.of(name), source);
     } else {
-      try (InputStream in = Input.of(Path.of(name))) {
-        read(SourceText.read(in, source), source);
-      }
+      read(text(name, stdin, source), source);
     }
     source.checkNotEmpty();
     return source;
+  }
+
+  private static String title(String name) {
+    return Input.isStdin(name) ? "stdin" : name;
+  }
+
+  private static boolean isFolder(String name) {
+    return !Input.isStdin(name) && Files.isDirectory(Path.of(name));
+  }
+
+  private static SourceText text(String name, InputStream stdin, Source source) throws IOException {
+    if (Input.isStdin(name)) {
+      return SourceText.read(stdin, source);
+    }
+    try (InputStream in = Input.of(Path.of(name))) {
+      return SourceText.read(in, source);
+    }
+  }
+
+  private void addTo(Merge merge, String name, InputStream stdin, Source file) throws IOException {
+    SourceText text = isFolder(name) ? null : text(name, stdin, file);
+    ConfigFormat chosen = text == null ? null : formatOf(text, file);
+    if (text == null || (chosen != ConfigFormat.JSON && chosen != ConfigFormat.YAML)) {
+      throw file.mistake("only JSON and YAML files can be merged: convert it, or give one --from");
+    }
+    merge.add(text.isBlank() ? Tree.NULL : tree(chosen, text, file), text.size(), file);
   }
 
   private void read(SourceText text, Source source) throws IOException {
     if (text.isBlank()) {
       return;
     }
-    ConfigFormat chosen =
-        format != null ? format : text.isExport() ? ConfigFormat.EXPORT : ConfigFormat.ofName(name);
+    ConfigFormat chosen = formatOf(text, source);
+    switch (chosen) {
+      case ENV -> new EnvReader(text, source).read();
+      case JSON, YAML -> tree(chosen, text, source).addTo(source);
+      case PROPERTIES -> LineFormats.readProperties(text, source);
+      case EXPORT -> LineFormats.readExport(text, source, stripPrefix);
+      case CONSUL -> new StoreExports(text, source, oldPrefix()).readConsul();
+      case ETCD -> new StoreExports(text, source, oldPrefix()).readEtcd();
+    }
+  }
+
+  private ConfigFormat formatOf(SourceText text, Source source) {
+    ConfigFormat implied =
+        text.isExport() ? ConfigFormat.EXPORT : ConfigFormat.ofName(source.name());
+    ConfigFormat chosen = format != null ? format : implied;
     if (chosen == null) {
       throw source.mistake("cannot tell its format: add --format with " + FORMATS);
     }
@@ -85,15 +129,7 @@ final class SourceOptions {
             .contains(chosen)) {
       throw new UsageError("--strip-prefix requires --format consul, etcd or export");
     }
-    switch (chosen) {
-      case ENV -> new EnvReader(text, source).read();
-      case JSON -> flatten(JsonTree.read(text, source), source);
-      case YAML -> flatten(YamlTree.read(text, source), source);
-      case PROPERTIES -> LineFormats.readProperties(text, source);
-      case EXPORT -> LineFormats.readExport(text, source, stripPrefix);
-      case CONSUL -> new StoreExports(text, source, oldPrefix()).readConsul();
-      case ETCD -> new StoreExports(text, source, oldPrefix()).readEtcd();
-    }
+    return chosen;
   }
 
   /** These exports do not record it, and a wrong guess would move every key. */
@@ -104,8 +140,10 @@ final class SourceOptions {
     return stripPrefix;
   }
 
-  private static void flatten(Tree document, Source source) {
+  private static Tree tree(ConfigFormat chosen, SourceText text, Source source) throws IOException {
+    Tree document =
+        chosen == ConfigFormat.JSON ? JsonTree.read(text, source) : YamlTree.read(text, source);
     StoreExports.refuseAsPlainData(document, source);
-    document.addTo(source);
+    return document;
   }
 }

@@ -2,57 +2,65 @@ package raftkv.cli.sync;
 
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
 import java.io.Reader;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CoderResult;
+import java.io.Writer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.stream.IntStream;
+import org.yaml.snakeyaml.reader.UnicodeReader;
 import raftkv.cli.common.Utf8;
 import raftkv.cli.load.ConfigFormat;
 import raftkv.export.ExportFormat;
 
-/** A file that is within the size limit and is valid UTF-8, without its byte-order mark. */
+/** The text of a file that is within the size limit. It is held as UTF-8, which is compact. */
 final class SourceText {
-  private static final int CHUNK = 4_096;
-  private static final int BYTE_ORDER_MARK_BYTES = 3;
+  private static final int BEGINNING_BYTES = 4_096;
 
   private final byte[] bytes;
   private final String beginning;
-  private final int start;
 
   private SourceText(byte[] bytes) {
     this.bytes = bytes;
-    String sample = new String(bytes, 0, Math.min(bytes.length, CHUNK), StandardCharsets.UTF_8);
-    this.start = sample.startsWith("\ufeff") ? BYTE_ORDER_MARK_BYTES : 0;
-    this.beginning = sample.substring(start == 0 ? 0 : 1).strip();
+    int length = Math.min(bytes.length, BEGINNING_BYTES);
+    this.beginning = new String(bytes, 0, length, StandardCharsets.UTF_8).strip();
   }
 
+  /** Reads UTF-8, or what a byte-order mark announces. */
   static SourceText read(InputStream in, Source source) throws IOException {
-    byte[] bytes = in.readNBytes(ConfigFormat.MAX_BYTES + 1);
-    source.checkLimit(Source.NO_LINE, bytes.length, ConfigFormat.MAX_BYTES, "bytes");
-    Utf8.checkBeginning(Arrays.copyOf(bytes, Math.min(bytes.length, CHUNK)), source.name());
-    ByteBuffer rest = ByteBuffer.wrap(bytes);
-    CharBuffer chunk = CharBuffer.allocate(CHUNK);
-    CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
-    CoderResult result;
-    do {
-      result = decoder.decode(rest, chunk.clear(), true);
-    } while (result.isOverflow());
-    if (result.isError()) {
-      long line = 1 + IntStream.range(0, rest.position()).filter(at -> bytes[at] == '\n').count();
-      throw source.mistake(line, "it is not UTF-8: " + Utf8.CONVERT);
+    byte[] saved = in.readNBytes(ConfigFormat.MAX_BYTES + 1);
+    source.checkLimit(Source.NO_LINE, saved.length, ConfigFormat.MAX_BYTES, "bytes");
+    ByteArrayOutputStream text = new ByteArrayOutputStream(saved.length);
+    try (Writer out = new OutputStreamWriter(text, StandardCharsets.UTF_8)) {
+      new UnicodeReader(new ByteArrayInputStream(saved)).transferTo(out);
+    } catch (CharacterCodingException notText) {
+      IntStream characters = new String(saved, StandardCharsets.UTF_8).chars();
+      throw source.mistake(lineOf('\ufffd', characters), Utf8.NOT_TEXT);
+    }
+    byte[] bytes = text.toByteArray();
+    for (byte next : bytes) {
+      if (next == 0) {
+        IntStream characters = IntStream.range(0, bytes.length).map(at -> bytes[at]);
+        throw source.mistake(lineOf('\0', characters), Utf8.NOT_TEXT);
+      }
     }
     return new SourceText(bytes);
   }
 
+  private static long lineOf(char wanted, IntStream text) {
+    return 1 + text.takeWhile(next -> next != wanted).filter(next -> next == '\n').count();
+  }
+
+  int size() {
+    return bytes.length;
+  }
+
   boolean isBlank() {
-    return beginning.isEmpty() && bytes.length <= CHUNK;
+    return beginning.isEmpty() && bytes.length <= BEGINNING_BYTES;
   }
 
   boolean isExport() {
@@ -70,7 +78,7 @@ final class SourceText {
   }
 
   InputStream stream() {
-    return new ByteArrayInputStream(bytes, start, bytes.length - start);
+    return new ByteArrayInputStream(bytes);
   }
 
   Reader reader() {

@@ -1,14 +1,13 @@
 package raftkv.cli.sync;
 
-import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Set;
 import java.util.function.Consumer;
 import raftkv.cli.common.Utf8;
 import raftkv.client.Keys;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /** Reads the JSON exports of Consul and etcdctl, one entry at a time. Their data is in base64. */
 final class StoreExports {
@@ -54,38 +53,33 @@ final class StoreExports {
   }
 
   /** Returns whether any entry has a value. */
-  private boolean readRange(JsonReader json) throws IOException {
-    expect(json.peek() == JsonToken.BEGIN_OBJECT, ETCD);
+  private boolean readRange(JsonParser json) {
+    expect(json.isExpectedStartObjectToken(), ETCD);
     boolean hasValues = false;
-    json.beginObject();
-    while (json.hasNext()) {
-      String name = json.nextName();
+    for (String name = json.nextName(); name != null; name = json.nextName()) {
+      json.nextToken();
       if (name.equals("kvs")) {
         hasValues = readEntries(json, ETCD, this::addEtcd);
-      } else if (reader.next().text().equals("true") && name.equals("more")) {
+      } else if (reader.value().text().equals("true") && name.equals("more")) {
         throw source.mistake(reader.line(), "keys are missing: export without --limit");
       }
     }
-    json.endObject();
     return hasValues;
   }
 
   /** Returns whether any entry has a value. */
-  private boolean readEntries(JsonReader json, String program, Consumer<Tree> add)
-      throws IOException {
-    expect(json.peek() == JsonToken.BEGIN_ARRAY, program);
+  private boolean readEntries(JsonParser json, String program, Consumer<Tree> add) {
+    expect(json.isExpectedStartArrayToken(), program);
     boolean hasValues = false;
-    json.beginArray();
-    while (json.hasNext()) {
+    while (json.nextToken() != JsonToken.END_ARRAY) {
       line = reader.line();
-      Tree entry = reader.next();
+      Tree entry = reader.value();
       expect(
           !entry.get("key").text().isEmpty() && entry.get("value").kind() == Tree.Kind.SCALAR,
           program);
       hasValues |= entry.has("value");
       add.accept(entry);
     }
-    json.endArray();
     return hasValues;
   }
 

@@ -83,7 +83,7 @@ public final class SyncCommand implements Subcommand {
     if (!flags.isConfirmed() && !flags.isDryRun()) {
       shared.terminal().requirePerson("sync", "--yes, or --dry-run to see the changes");
     }
-    Source source = from.read(shared.terminal().in(), prefix, entryLimits(shared), shared::note);
+    Source source = from.read(shared.terminal().in(), prefix, entryLimits(shared));
     try {
       return new Run(shared, prefix, source).run();
     } catch (UncheckedIOException e) {

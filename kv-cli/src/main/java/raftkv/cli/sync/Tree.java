@@ -57,13 +57,15 @@ record Tree(Kind kind, String text, List<Member> members) {
         .orElse(NULL);
   }
 
-  /** Adds a key for each scalar and each empty list of this document. */
-  void addTo(Source source) {
+  /** Adds a key for each scalar and each empty list of this document. Returns its nodes' number. */
+  long addTo(Source source) {
     if (!text.isEmpty()) {
       throw source.mistake(
           1, "the document is a single value: give it a name, or choose another --format");
     }
-    new Flattener(source).addMembers(this, 1);
+    Flattener flattener = new Flattener(source);
+    flattener.addMembers(this, 1);
+    return flattener.nodes;
   }
 
   private static final class Flattener {

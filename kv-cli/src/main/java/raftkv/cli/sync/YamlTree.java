@@ -32,7 +32,8 @@ import raftkv.cli.load.ConfigFormat;
 
 /**
  * Reads YAML from SnakeYAML's events. No scalar is converted, no object is constructed, and the
- * limits apply before the memory is spent.
+ * limits apply before the memory is spent. No message quotes an anchor or a tag, which may be a
+ * password that lacks its quotes.
  */
 final class YamlTree {
   /** SnakeYAML's time grows with the square of a line's length. */
@@ -88,7 +89,8 @@ final class YamlTree {
       Mark start = invalid.getContextMark();
       String context =
           start == null ? "" : " " + invalid.getContext() + " from line " + (start.getLine() + 1);
-      throw invalid(source, invalid.getProblemMark().getLine(), invalid.getProblem() + context);
+      String problem = invalid.getProblem().replaceFirst("(?<=tag handle).*", "");
+      throw invalid(source, invalid.getProblemMark().getLine(), problem + context);
     } catch (YAMLException | NumberFormatException invalid) {
       throw invalid(source, reader.in.getLine(), String.valueOf(invalid.getMessage()));
     }
@@ -124,7 +126,11 @@ final class YamlTree {
       if (found.equals(Tree.NULL)) {
         found = next;
       } else if (!next.equals(Tree.NULL)) {
-        throw source.mistake(line, "a second document starts here: put each in a file of its own");
+        throw source.mistake(
+            line,
+            "a second document starts here: put each in a file of its own, and sync that of a Spring profile to "
+                + source.prefixOf(
+                    next.get("spring").get("config").get("activate").get("on-profile").text()));
       }
     }
     return found;
@@ -148,6 +154,11 @@ final class YamlTree {
     anchors.remove(event.getAnchor());
     if (event instanceof ScalarEvent scalar) {
       checkTag(scalar.getTag(), line);
+      if (scalar.getAnchor() != null && scalar.isPlain() && scalar.getValue().isEmpty()) {
+        throw source.mistake(
+            line,
+            "& starts an anchor, so the value is empty: put it in single quotes, or write null after the anchor");
+      }
       boolean isNull = hasType(scalar, Tag.NULL, NULLS);
       return anchored(event, isNull ? Tree.NULL : Tree.scalar(scalar.getValue()));
     }
@@ -172,7 +183,8 @@ final class YamlTree {
     Tree value = anchors.get(anchor);
     if (value == null) {
       throw source.mistake(
-          line, "*" + anchor + " follows no complete anchor: define it first, or quote the value");
+          line,
+          "* starts an alias, which follows no complete anchor: define it first, or quote the value");
     }
     return value;
   }
@@ -181,9 +193,7 @@ final class YamlTree {
     if (tag != null && !PLAIN_TAG.matcher(tag).matches()) {
       throw source.mistake(
           line,
-          "the tag "
-              + tag.replace(Tag.PREFIX, "!!")
-              + " would be lost: remove it, or put it in quotes with the value");
+          "! starts a tag, which would be lost: remove it, or put it in quotes with the value");
     }
   }
 

@@ -3,7 +3,7 @@
  *
  * <pre>
  * file   → SourceText → EnvReader, LineFormats, StoreExports ─┐
- *                     → JsonTree, YamlTree → Tree ────────────┼→ Source → RevertPlan
+ *                     → JsonTree, YamlTree → Tree → Merge ────┼→ Source → RevertPlan
  * folder → FolderReader ──────────────────────────────────────┘
  * </pre>
  *

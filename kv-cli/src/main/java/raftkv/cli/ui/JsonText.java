@@ -1,36 +1,48 @@
 package raftkv.cli.ui;
 
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.filter.FilteringParserDelegate;
+import tools.jackson.core.filter.JsonPointerBasedFilter;
+import tools.jackson.core.filter.TokenFilter;
+import tools.jackson.core.json.JsonFactory;
 
 /**
- * Checks and indents JSON. Numbers, strings and the order of members stay exactly as they are
- * written, which a library that builds a tree does not promise.
+ * Checks and indents JSON. Jackson checks it. The tokens are then cut from the text, so that
+ * numbers and escapes stay exactly as they are written.
  */
 final class JsonText {
   private static final int MAX_DEPTH = 200;
   private static final int MAX_INDENTED_CHARS = 1 << 20;
   private static final int MAX_TOKENS = 300_000;
-  private static final Pattern SCALAR =
-      Pattern.compile("true|false|null|-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][-+]?[0-9]+)?");
-  private static final Pattern ESCAPE = Pattern.compile("\\\\([\"\\\\/bfnrt]|u\\p{XDigit}{4})");
 
-  private final String in;
+  private static final JsonFactory PARSERS =
+      JsonFactory.builder()
+          .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+          .streamReadConstraints(
+              StreamReadConstraints.builder()
+                  .maxNestingDepth(MAX_DEPTH)
+                  .maxNameLength(Integer.MAX_VALUE)
+                  .maxNumberLength(Integer.MAX_VALUE)
+                  .build())
+          .build();
 
-  /** The first character of each token, and the one after its last. */
-  private final BitSet starts = new BitSet();
+  private static final Pattern DOCUMENT = Pattern.compile("\\s*+[{\\[]");
 
-  private final BitSet ends = new BitSet();
-  private final boolean isValid;
-
-  /** After parsing, the position of the error, if there is one. */
-  private int at;
+  /** In valid JSON: a string, a number or literal, or punctuation. */
+  private static final Pattern TOKEN =
+      Pattern.compile("\"(?:[^\"\\\\]++|\\\\.)*+\"|[\\w.+-]++|\\S");
 
   /**
    * The tokens of a text.
@@ -39,46 +51,46 @@ final class JsonText {
    */
   record Tokens(List<String> tokens, List<String> spaces) {}
 
-  JsonText(String in) {
-    this.in = in;
-    isValid = value(0) && peek() < 0;
-  }
+  private JsonText() {}
 
   /** Whether the text is an object or an array. */
   static boolean isDocument(String text) {
-    return new JsonText(text).isDocument();
-  }
-
-  private boolean isDocument() {
-    return isValid && "{[".indexOf(in.charAt(starts.nextSetBit(0))) >= 0;
+    return DOCUMENT.matcher(text).lookingAt() && findError(text) == null;
   }
 
   /** Returns the line and column at which the text stops being JSON, or null if it is JSON. */
   static @Nullable String findError(String text) {
-    JsonText json = new JsonText(text);
-    if (json.isValid) {
-      return null;
+    JsonParser json = PARSERS.createParser(ObjectReadContext.empty(), text);
+    TokenStreamLocation place;
+    try (json) {
+      if (json.nextToken() != null && json.skipChildren().nextToken() == null) {
+        return null;
+      }
+      place = json.hasCurrentToken() ? json.currentTokenLocation() : json.currentLocation();
+    } catch (JacksonException invalid) {
+      boolean isPlaced = invalid.getLocation() != null && invalid.getLocation().getLineNr() > 0;
+      place = isPlaced ? invalid.getLocation() : json.currentTokenLocation();
     }
-    long line = 1 + text.chars().limit(json.at).filter(c -> c == '\n').count();
-    return "line " + line + ", column " + (json.at - text.lastIndexOf('\n', json.at - 1));
+    return "line " + place.getLineNr() + ", column " + place.getColumnNr();
   }
 
   /** Returns null unless the text is an object or array, and the result is within the limit. */
   static @Nullable String indent(String text) {
-    JsonText json = new JsonText(text);
-    if (!json.isDocument()) {
+    if (!isDocument(text)) {
       return null;
     }
     StringBuilder out = new StringBuilder();
     int depth = 0;
     char previous = ' ';
-    for (int start = json.next(0); start >= 0; start = json.next(start + 1)) {
-      char first = text.charAt(start);
-      depth += (opens(previous) ? 1 : 0) - (closes(first) ? 1 : 0);
-      if (previous == ',' || opens(previous) != closes(first)) {
+    for (Matcher token = TOKEN.matcher(text); token.find(); ) {
+      char first = text.charAt(token.start());
+      boolean opens = previous == '{' || previous == '[';
+      boolean closes = first == '}' || first == ']';
+      depth += (opens ? 1 : 0) - (closes ? 1 : 0);
+      if (previous == ',' || opens != closes) {
         out.append('\n').append("  ".repeat(depth));
       }
-      out.append(previous == ':' ? " " : "").append(text, start, json.end(start));
+      out.append(previous == ':' ? " " : "").append(text, token.start(), token.end());
       if (out.length() > MAX_INDENTED_CHARS) {
         return null;
       }
@@ -89,127 +101,38 @@ final class JsonText {
 
   /** Whether it has no white space between tokens, so that {@link #indent} loses nothing. */
   static boolean isCompact(String text) {
-    JsonText json = new JsonText(text);
-    json.starts.set(text.length());
-    json.ends.set(0);
-    return json.starts.equals(json.ends) && indent(text) != null;
+    return indent(text) != null && TOKEN.matcher(text).replaceAll("").isEmpty();
   }
 
   /** Returns null if the text is not JSON, or has too many tokens. */
   static @Nullable Tokens tokens(String text) {
-    JsonText json = new JsonText(text);
-    if (!json.isValid || json.starts.cardinality() > MAX_TOKENS) {
+    if (findError(text) != null) {
       return null;
     }
     Tokens all = new Tokens(new ArrayList<>(), new ArrayList<>());
     // Most are the same few strings.
     Map<String, String> known = new HashMap<>();
     int end = 0;
-    for (int start = json.next(0); start >= 0; start = json.next(end)) {
-      all.spaces.add(known.computeIfAbsent(text.substring(end, start), same -> same));
-      end = json.end(start);
-      all.tokens.add(known.computeIfAbsent(text.substring(start, end), same -> same));
+    for (Matcher token = TOKEN.matcher(text); token.find(); end = token.end()) {
+      if (all.tokens.size() == MAX_TOKENS) {
+        return null;
+      }
+      all.spaces.add(known.computeIfAbsent(text.substring(end, token.start()), same -> same));
+      all.tokens.add(known.computeIfAbsent(token.group(), same -> same));
     }
     all.spaces.add(text.substring(end));
     return all;
   }
 
-  /** Returns the string at a path of member names, with its escapes. Null if there is none. */
-  @Nullable String stringAt(String... path) {
-    int start = isValid ? next(0) : -1;
-    for (int i = 0; i < path.length && start >= 0; i++) {
-      start = in.charAt(start) == '{' ? member(start, '"' + path[i] + "\"") : -1;
+  /** Returns the string at a JSON pointer in a {@link #isDocument document}, or null. */
+  static @Nullable String stringAt(String document, String pointer) {
+    try (JsonParser found =
+        new FilteringParserDelegate(
+            PARSERS.createParser(ObjectReadContext.empty(), document),
+            new JsonPointerBasedFilter(pointer),
+            TokenFilter.Inclusion.ONLY_INCLUDE_ALL,
+            false)) {
+      return found.nextToken() == JsonToken.VALUE_STRING ? found.getString() : null;
     }
-    return start >= 0 && in.charAt(start) == '"' ? in.substring(start + 1, end(start) - 1) : null;
-  }
-
-  /** Returns the start of the value of an object's member, or -1. */
-  private int member(int object, String quotedName) {
-    int depth = 1;
-    for (int start = next(object + 1); depth > 0; start = next(start + 1)) {
-      if (depth == 1 && in.startsWith(quotedName, start) && in.charAt(next(start + 1)) == ':') {
-        return next(next(start + 1) + 1);
-      }
-      depth += (opens(in.charAt(start)) ? 1 : 0) - (closes(in.charAt(start)) ? 1 : 0);
-    }
-    return -1;
-  }
-
-  private static boolean opens(char token) {
-    return token == '{' || token == '[';
-  }
-
-  private static boolean closes(char token) {
-    return token == '}' || token == ']';
-  }
-
-  private int next(int from) {
-    return starts.nextSetBit(from);
-  }
-
-  private int end(int start) {
-    return ends.nextSetBit(start + 1);
-  }
-
-  /** Skips white space, and returns the next character or -1. */
-  private int peek() {
-    while (at < in.length() && " \t\r\n".indexOf(in.charAt(at)) >= 0) {
-      at++;
-    }
-    return at < in.length() ? in.charAt(at) : -1;
-  }
-
-  private boolean take(char expected) {
-    return peek() == expected && token(at, at + 1);
-  }
-
-  private boolean token(int start, int end) {
-    starts.set(start);
-    ends.set(end);
-    at = end;
-    return true;
-  }
-
-  private boolean value(int depth) {
-    if (depth > MAX_DEPTH) {
-      return false;
-    }
-    if (take('{')) {
-      return members('}', depth);
-    }
-    if (take('[')) {
-      return members(']', depth);
-    }
-    if (peek() == '"') {
-      return string();
-    }
-    Matcher scalar = SCALAR.matcher(in).region(at, in.length());
-    return scalar.lookingAt() && token(at, scalar.end());
-  }
-
-  private boolean members(char end, int depth) {
-    if (take(end)) {
-      return true;
-    }
-    do {
-      if ((end == '}' && !(string() && take(':'))) || !value(depth + 1)) {
-        return false;
-      }
-    } while (take(','));
-    return take(end);
-  }
-
-  private boolean string() {
-    if (peek() != '"') {
-      return false;
-    }
-    int start = at++;
-    while (at < in.length() && in.charAt(at) != '"' && in.charAt(at) >= ' ') {
-      if (in.charAt(at) == '\\' && !ESCAPE.matcher(in).region(at, in.length()).lookingAt()) {
-        return false;
-      }
-      at += in.charAt(at) == '\\' ? 2 : 1;
-    }
-    return at < in.length() && in.charAt(at) == '"' && token(start, at + 1);
   }
 }

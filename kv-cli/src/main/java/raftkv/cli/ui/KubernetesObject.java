@@ -78,14 +78,13 @@ record KubernetesObject(String kind, String name, String namespace) {
 
   /** Custom resources. A manifest that an application has stored has no uid. */
   private static @Nullable KubernetesObject ofJson(String text) {
-    JsonText json = new JsonText(text);
-    String kind = json.stringAt("kind");
-    String name = json.stringAt("metadata", "name");
-    if (kind == null || name == null || json.stringAt("metadata", "uid") == null) {
+    if (!JsonText.isDocument(text) || JsonText.stringAt(text, "/metadata/uid") == null) {
       return null;
     }
-    return new KubernetesObject(
-        kind, name, requireNonNullElse(json.stringAt("metadata", "namespace"), ""));
+    String kind = JsonText.stringAt(text, "/kind");
+    String name = JsonText.stringAt(text, "/metadata/name");
+    String namespace = requireNonNullElse(JsonText.stringAt(text, "/metadata/namespace"), "");
+    return kind == null || name == null ? null : new KubernetesObject(kind, name, namespace);
   }
 
   /** Such as "Pod default/web". */

@@ -59,7 +59,7 @@ public final class RevertCommand implements Subcommand {
   @Option(
       names = "--force",
       description =
-          "With --from: go on despite warnings, and delete keys outside the file's prefix.")
+          "With --from: accept doubtful lines, and delete keys outside the file's prefix.")
   private boolean force;
 
   @Override
@@ -97,9 +97,6 @@ public final class RevertCommand implements Subcommand {
     private final Json summary = new Json();
     private final PlanRun steps;
 
-    /** Whether a file that may have been misread would overwrite or delete keys. */
-    private boolean isUnsafe;
-
     /** Where the values of skipped keys are. */
     private String skippedValues = "from an export";
 
@@ -120,11 +117,6 @@ public final class RevertCommand implements Subcommand {
       }
       steps.list();
       steps.describe(to == null ? "file" : "index");
-      if (isUnsafe) {
-        throw new UsageError(
-            "the file has warnings, and would overwrite or delete keys: correct it, or add --force"
-                + " (nothing was changed)");
-      }
       boolean isPartial =
           plan.writes() == 0 ? plan.count(Action.SKIP) > 0 : plan.skipsPermanentKey();
       if (isPartial) {
@@ -144,8 +136,7 @@ public final class RevertCommand implements Subcommand {
               LoadFile.open(
                   name, shared.terminal().in(), LoadEntry.Style.ESCAPED, LoadEntry.Limits.LARGEST);
           LoadFile.Lines lines = file.lines()) {
-        LoadFile.Facts facts = file.check();
-        facts.warnings().forEach(results::note);
+        LoadFile.Facts facts = file.check(force);
         ExportedState target = new ExportedState(lines, file.name(), keys);
         CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
         compare(now, target, facts.entries());
@@ -155,8 +146,6 @@ public final class RevertCommand implements Subcommand {
                 target.checkDeletion(change.key());
               }
             });
-        boolean destroys = plan.count(Action.UPDATE) + plan.count(Action.DELETE) > 0;
-        isUnsafe = destroys && !force && !facts.warnings().isEmpty();
         if (mayMeanPrefix()) {
           try (LoadFile.Lines again = file.lines()) {
             refuseIfChanged(

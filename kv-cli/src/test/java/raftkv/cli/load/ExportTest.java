@@ -91,8 +91,35 @@ class ExportTest {
     assertThat(export.code()).isZero();
     assertThat(load.code()).as(load.err()).isZero();
     assertThat(contents(other)).isEqualTo(contents(fixture)).hasSize(hostile().size());
-    assertThat(load.err()).as("no warnings").doesNotContain("looks like", "look like");
     assertThat(export.out().chars().filter(c -> c < ' ' && c != '\n' && c != '\t')).isEmpty();
+  }
+
+  @Test
+  void filteredExportLoadsEveryEntryOfItsPrefix() {
+    hostile().values().forEach(value -> fixture.store("app/" + contents(fixture).size(), value));
+    for (String value : List.of("C:\new", "\\srv\t", "a\nb", "{\"a\":\"\\n\"}", "= 1")) {
+      fixture.store("app/" + contents(fixture).size(), KvValue.of(value));
+    }
+    String filtered =
+        String.join(
+            "\n",
+            fixture.call("export").out().lines().filter(line -> line.startsWith("app/")).toList());
+    other.stdin(filtered.getBytes(StandardCharsets.UTF_8));
+
+    Call load = other.call("load", "-");
+
+    assertThat(load.code()).as(load.err()).isZero();
+    assertThat(contents(other)).isEqualTo(contents(fixture));
+  }
+
+  @Test
+  void exportOfNothingAndTheMarkOfALockLoadNothing() {
+    for (String lines : List.of("", "\\{leased}locks/job/7\n")) {
+      other.stdin(
+          ("\\{export}\n\\{prefix}\n" + lines + "\\{end}\n").getBytes(StandardCharsets.UTF_8));
+
+      assertThat(other.call("load", "-").out()).isEqualTo("0 of 0 entries stored\n");
+    }
   }
 
   @Tag("long")

@@ -107,21 +107,40 @@ class LoadPropertiesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "[section]|NO_PROPERTY",
-        "export A=b|NO_PROPERTY",
-        ";a=b|NO_PROPERTY",
-        "name,John|NO_PROPERTY",
-        "a=\"b c\"|QUOTED_PROPERTY",
-        "a=C:\\temp|BACKSLASH",
-        "a=^\\d+|BACKSLASH",
-        "a=b # why|PROPERTY_SUFFIX",
-        "'a=b '|PROPERTY_SUFFIX",
-        "'a = '|",
-        "a\\ b\\:c = #fff\\u00e9\\\\d|",
-        "url=http\\://host/#top|"
+        "[section]|other than properties|true",
+        "export A=b|other than properties|true",
+        ";a=b|other than properties|true",
+        "- a=b|other than properties|true",
+        "db:|nested YAML|true",
+        "a=C:\\temp|Windows path|true",
+        "a=\\\\nas\\reports|Windows path|true",
+        "a=^\\d+|literal backslash|true",
+        "name,John|other than properties|false",
+        "name John|other than properties|false",
+        "a=\"b c\"|quoted value|false",
+        "a=b # why|trailing comment|false",
+        "'a=b '|trailing whitespace|true"
       })
-  void lineThatMayBeMisreadCausesAWarning(String line, OtherFormat expected) {
-    assertThat(OtherFormat.of(line, Style.PROPERTIES, false)).isEqualTo(expected);
+  void doubtfulLineIsRefusedUnlessTheFileIsNamedAndTheLineValid(
+      String line, String cause, boolean isAlways) {
+    assertThat(OtherFormat.doubtAbout(line, Style.PROPERTIES, false)).contains(cause);
+    assertThat(OtherFormat.doubtAbout(line, Style.PROPERTIES, true) != null).isEqualTo(isAlways);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a = ",
+        "a\\ b\\:c = #fff\\u00e9\\\\d",
+        "url=http\\://host/#top",
+        "text=one\\ntwo\\tthree",
+        "path=C\\:\\\\temp",
+        "a=\\\"b\"",
+        "a=b \\# c\\ ",
+        "export = true"
+      })
+  void validLineIsAccepted(String line) {
+    assertThat(OtherFormat.doubtAbout(line, Style.PROPERTIES, false)).isNull();
   }
 
   @Test
@@ -136,7 +155,8 @@ class LoadPropertiesTest {
           .contains("with --format properties --client-id");
       assertThat(fixture.call("list").out()).isEqualTo("app/db/host\tdb1\napp/motd\thello world\n");
       String id = call.err().replaceAll("(?s).*--client-id (\\S+).*", "$1");
-      assertThat(fixture.call("load", "--client-id", id, "-").err()).contains("--format differ");
+      assertThat(fixture.call("load", "--force", "--client-id", id, "-").err())
+          .contains("--format differ");
       assertThat(fixture.call("load", "--format", "properties", "--raw", "-").code()).isEqualTo(2);
     }
   }

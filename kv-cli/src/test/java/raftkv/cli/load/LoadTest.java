@@ -74,7 +74,7 @@ class LoadTest {
             "last no-newline");
     fixture.stdin(String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
 
-    Call call = fixture.call("load", "-", "-o", "json");
+    Call call = fixture.call("load", "--force", "-", "-o", "json");
 
     assertThat(call.code()).isZero();
     assertThat(call.out()).startsWith("{\"entries\":6,\"stored\":6,\"stored_before\":0,");
@@ -326,7 +326,7 @@ class LoadTest {
     Path empty = directory.resolve("empty");
     Files.createFile(empty);
 
-    assertThat(fixture.call("load", empty.toString()).out()).isEqualTo("0 of 0 entries stored\n");
+    assertThat(fixture.call("load", empty.toString()).code()).isEqualTo(ExitCode.USAGE);
     assertThat(fixture.call("load", "no/such/file").code()).isEqualTo(ExitCode.USAGE);
     assertThat(fixture.call("load").code()).isEqualTo(ExitCode.USAGE);
     assertThat(fixture.call("put", "k", "--from-file", "f").code()).isEqualTo(ExitCode.USAGE);

@@ -1,13 +1,20 @@
 package raftkv.cli.sync;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +47,10 @@ class SourcesTest {
         arguments(
             ".env", "\ufeff# c\r\nexport T = Night Shift # c\r\nU=a#b", "{T=Night Shift, U=a#b}"),
         arguments(".env.local", "S=x\nC=\"${S}/\\${S}\\n\"\nS='${S}'", "{C=x/${S}\n, S=${S}}"),
-        arguments("a.env.example", "A='1\r\n2' # c\nB=$(id) $$x", "{A=1\r\n2, B=$(id) $x}"),
+        arguments("a.env.example", "A='1\r\n2' # c\nB=$(id) 5$", "{A=1\r\n2, B=$(id) 5$}"),
+        arguments(".env", "A='a$$b'\nB=\"a\\$\\$b\"\nC='# c'", "{A=a$$b, B=a$$b, C=# c}"),
+        arguments("a.yaml", "a: '&b'\nb: &b null\nc: &c ''", "{a=&b, b=, c=}"),
+        arguments("a.properties", "a=\"x\" # y\nb 1\\n2\nc", "{a=\"x\" # y, b=1\n2, c=}"),
         arguments(
             "a.json",
             "{\"a\": [1234567890123456789012, 1.10, -0, 1E3]}",
@@ -83,7 +93,7 @@ class SourcesTest {
         arguments("a.json", "{\n\"a\": [1,2,]\n}", 2, "commas"),
         arguments("a.json", "{\"a\": 1}\n{}", 2, "first document"),
         arguments("a.json", "{\"a\":\n1", 2, "too early"),
-        arguments("a.json", "{\"a\": 1} /*\n", 1, "never closed"),
+        arguments("a.json", "{\"a\": 1} /*", 1, "too early"),
         arguments("a.json", "{\"a/b\": 1,\n\"a\": {\"b\": 2}}", 2, "also set in line 1"),
         arguments("a.json", "{\"a\": \"\\ud800\"}", 1, "surrogate"),
         arguments("a.json", "[{\"key\": \"a\", \"value\": \"MQ==\"}]", 1, "--format consul"),
@@ -91,7 +101,7 @@ class SourcesTest {
         arguments("a.yaml", "a: {x: 1}\na: {y: 1}", 2, "also set in line 1"),
         arguments("a.yaml", "a: 1\n---\nb: 1", 2, "second document"),
         arguments("a.yaml", "a: &a 1\nb: &a [*a]", 2, "anchor"),
-        arguments("a.yaml", "a: !secret x", 1, "!secret"),
+        arguments("a.yaml", "a: !secret x", 1, "starts a tag"),
         arguments("a.yaml", "a: {{ x }}", 1, "quotes"),
         arguments("a.yaml", "a:\n\tb: 1", 2, "indentation"),
         arguments("a.yaml", "a: 1\nb: \033", 2, "control character"),
@@ -99,7 +109,14 @@ class SourcesTest {
         arguments("a.yaml", "A=1", 1, "single value"),
         arguments("a", "\\{export}\n\\{prefix}old\nold/a\t1\n\\{end}", 3, "--strip-prefix old/"),
         arguments("a", "\\{export}\n\\{prefix}old/\nOld/a\t1\n\\{end}", 3, "not under"),
-        arguments("a", "\\{export}\n\\{prefix}\na\u200b\t1\n\\{end}", 3, "misread"));
+        arguments("a", "\\{export}\n\\{prefix}\na\u200b\t1\n\\{end}", 3, "ZERO WIDTH SPACE"),
+        arguments(".env", "A=1\nB= # c", 2, "line of its own"),
+        arguments(".env", "A=1\t# c", 1, "line of its own"),
+        arguments(".env", "A=1\u200b", 1, "ZERO WIDTH SPACE"),
+        arguments(".env", "A=1\nB=\0", 2, "not UTF-8 text"),
+        arguments("a.properties", "a=1\ndb:\n  host: x", 2, "nested YAML"),
+        arguments("a.properties", "a=1 \r\n", 1, "trailing whitespace"),
+        arguments("a.properties", "path=C:\\temp\\new", 1, "Windows path"));
   }
 
   @ParameterizedTest(name = "{index} {3}")
@@ -108,6 +125,143 @@ class SourcesTest {
     assertThatThrownBy(() -> read(name, text))
         .hasMessageStartingWith("line " + line + " of " + directory.resolve(name))
         .hasMessageContaining(advice);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        ".env|A=ab$$secret",
+        ".env|A=\"ab$$secret\"",
+        ".env|A=ab${secret}",
+        "a.yaml|a: &secret",
+        "a.yaml|a: *secret",
+        "a.yaml|a: !secret",
+        "a.yaml|a: !secret!x",
+        "a.json|{\"a\": secret}"
+      })
+  void passwordWithoutItsQuotesIsRefusedAndNotShown(String name, String text) {
+    assertThatThrownBy(() -> read(name, text))
+        .hasMessageContainingAll("line 1 of", "quote")
+        .hasMessageNotContaining("secret");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {".env|a=é😀", "a.yaml|a: é😀", "a.json|{\"a\": \"é😀\"}", "a.properties|a=é😀"})
+  void byteOrderMarkSelectsTheEncoding(String name, String line) throws IOException {
+    Path file = directory.resolve(name);
+    for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
+      Files.writeString(file, "\ufeff" + line + "\r\n", charset);
+      assertThat(read(file)).isEqualTo(Map.of("a", "é😀"));
+    }
+    for (byte[] other :
+        List.of(
+            line.getBytes(UTF_16LE),
+            ("\ufeff" + line).getBytes(Charset.forName("UTF-32LE")),
+            Arrays.copyOf(("\ufeff" + line).getBytes(UTF_16LE), 7))) {
+      assertThatThrownBy(() -> read(Files.write(file, other)))
+          .hasMessageContaining("not UTF-8 text");
+    }
+    assertThatThrownBy(() -> read(Files.write(file, ("\n\n" + line).getBytes(ISO_8859_1))))
+        .hasMessageContainingAll("line 3 of", "not UTF-8 text");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "app/|a.properties|a=1<LF>#---<LF>spring.config.activate.on-profile=prod<LF>a=2|app,prod/",
+        "app/|a.yaml|a: 1<LF>---<LF>spring: {config: {activate: {on-profile: prod}}}|app,prod/",
+        "app/|a.yaml|a: 1<LF>---<LF>a: 2|app,PROFILE/",
+        "app/|a.yaml|spring.config: {activate: {onProfile: '!dev'}}|app,PROFILE/",
+        "app,prod/|a.yaml|spring.config.activate.on-profile: [prod, dev]|app,dev/",
+        "app,prod/|a.yaml|spring.config.activate.on-cloud-platform: prod|app,PROFILE/",
+        "app,prod/|a.properties|spring.config.activate.on-profile=dev<LF>#---<LF>"
+            + "spring.config.activate.on-profile=prod|app,dev/"
+      })
+  void conditionOfSpringIsRefused(String prefix, String name, String text, String advised)
+      throws IOException {
+    Path file = Files.writeString(directory.resolve(name), text.replace("<LF>", "\n"));
+
+    assertThatThrownBy(() -> read(prefix, List.of(file))).hasMessageEndingWith("'" + advised + "'");
+  }
+
+  @Test
+  void profileOfThePrefixMayBeNamed() throws IOException {
+    String text = "spring: {config: {activate: {on-profile: prod}}}\na: 1";
+    Path file = Files.writeString(directory.resolve("a.yaml"), text);
+
+    assertThat(read("app,prod/", List.of(file))).containsEntry("app,prod/a", "1");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "db: {host: a, port: 1}|db: {host: b, user: c}|{db/host=b, db/port=1, db/user=c}",
+        "l: [a, b, c]|l: [x]|{l/0=x}",
+        "l: [{a: 1, b: 2}]|l: [{a: 3}]|{l/0/a=3}",
+        "{l: [a], s: 1, n: 2}|{l: [], s: [x], n: null}|{l=, n=, s/0=x}",
+        "db: {host: a}|{}|{db/host=a}",
+        "{a: {}, b: {x: 1}}|{a: {x: 2}, b: {}}|{a/x=2, b/x=1}",
+        "{a: &a {x: 1}, b: *a}|a: {x: 2}|{a/x=2, b/x=1}",
+        "{P_X: 1, p_x: 2}|p_x: 3|{P_X=1, p_x=3}",
+        "a.b: {x: 1}|a: {b: {y: 2}}|{a.b/x=1, a/b/y=2}"
+      })
+  void laterFileOverridesAnEarlierOne(String base, String override, String entries)
+      throws IOException {
+    assertThat(merge(base, override)).hasToString(entries);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      value = {
+        "db: {host: a}|db:|'db' is no map here",
+        "a: {db: {host: a}}|a: {db: [x]}|'a/db' is no map here",
+        "db:|db: {host: a}|'db' is a map here",
+        "a: 1|[1]|the document is no map",
+        "db: {host: a}|db.host: b|'db.host' would not override 'db/host'",
+        "a.l: [{x: 1}]|a: {l: [{y: 1}]}|'a/l' would not override 'a.l'",
+        "maxSize: 1|max-size: 2|would not override",
+        "l: [a, b]|l[0]: x|would not override",
+        "l: [a, b]|l.0: x|would not override",
+        "a: 1|~~|blank",
+        "a: 1|# b: 2|blank",
+        "{}|{}|no keys"
+      })
+  void filesThatProgramsWouldMergeDifferentlyAreRefused(
+      String base, String override, String cause) {
+    assertThatThrownBy(() -> merge(base, override)).hasMessageContainingAll("1.yaml", cause);
+  }
+
+  @Test
+  void onlyJsonAndYamlAreMerged() throws IOException {
+    Path yaml = Files.writeString(directory.resolve("a.yaml"), "{a: 1, b: 1, c: 1}");
+    Path json = Files.writeString(directory.resolve("a.json"), "{\"b\": 2, \"c\": 2}");
+    Path last = Files.writeString(directory.resolve("b.yaml"), "c: 3");
+    Path env = Files.writeString(directory.resolve(".env"), "a=2");
+
+    assertThat(read("", List.of(yaml, json, last))).hasToString("{a=1, b=2, c=3}");
+    for (Path other : List.of(env, directory)) {
+      assertThatThrownBy(() -> read("", List.of(yaml, other))).hasMessageContaining("only JSON");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void limitsApplyToTheSumOfTheFiles() throws IOException {
+    String keys = "a: [\n" + "1,\n".repeat(ConfigFormat.MAX_KEYS / 2) + "]";
+    assertThat(merge(keys, keys)).hasSize(ConfigFormat.MAX_KEYS / 2);
+    assertThatThrownBy(() -> merge(keys, keys, "b: 1")).hasMessageContaining("100000 keys");
+    String nodes = "a: [\n" + "{},\n".repeat(Source.MAX_NODES / 2) + "]";
+    assertThatThrownBy(() -> merge(nodes, nodes)).hasMessageContaining("200000 values");
+    Path half = directory.resolve("a.json");
+    Files.writeString(half, "[1]" + " ".repeat(ConfigFormat.MAX_BYTES / 2));
+    assertThatThrownBy(() -> read("", List.of(half, half))).hasMessageContaining("16777216 bytes");
   }
 
   @Test
@@ -184,12 +338,24 @@ class SourcesTest {
     return read(Files.writeString(directory.resolve(name), text));
   }
 
+  private Map<String, String> merge(String... documents) throws IOException {
+    List<Path> files = new ArrayList<>();
+    for (String document : documents) {
+      files.add(Files.writeString(directory.resolve(files.size() + ".yaml"), document));
+    }
+    return read("", files);
+  }
+
   private static Map<String, String> read(Path path) throws IOException {
-    SourceOptions options =
-        CommandLine.populateCommand(new SourceOptions(), "--from", path.toString());
+    return read("", List.of(path));
+  }
+
+  private static Map<String, String> read(String prefix, List<Path> paths) throws IOException {
+    String[] arguments =
+        paths.stream().flatMap(path -> Stream.of("--from", path.toString())).toArray(String[]::new);
     RevertPlan.State state =
-        options
-            .read(InputStream.nullInputStream(), "", LoadEntry.Limits.LARGEST, warning -> {})
+        CommandLine.populateCommand(new SourceOptions(), arguments)
+            .read(InputStream.nullInputStream(), prefix, LoadEntry.Limits.LARGEST)
             .state();
     Map<String, String> entries = new LinkedHashMap<>();
     for (KvEntry entry = state.next(); entry != null; entry = state.next()) {

@@ -1,0 +1,63 @@
+package raftkv.cli.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import raftkv.cli.load.LoadEntry.Style;
+
+@Timeout(60)
+class OtherFormatTest {
+  private static final List<String> PLAIN = List.of("a", "k1", "/", "_", ".", "-", ":", "C");
+  private static final List<String> ODD =
+      List.of(
+          "export", "set", " ", "\t", "\r", "\\", "\\t", "\\\\", "=", ",", ";", "#", "//", "\"",
+          "'", "{", "[", "]", "@", "---", "é", "\u00a0", "\u200b", "\033[0m", "\001", "\177");
+
+  @Test
+  void quickTestPassesOnlyLinesThatEveryRuleAccepts() {
+    long seed = Long.getLong("random.seed", 1);
+    Random random = new Random(seed);
+    int passed = 0;
+    for (int i = 0; i < 200_000; i++) {
+      String line = word(random) + (random.nextBoolean() ? " " : "\t") + word(random);
+      if (OtherFormat.isPlain(line)) {
+        passed++;
+        for (Style style : List.of(Style.ESCAPED, Style.RAW)) {
+          assertThat(OtherFormat.examine(line, style, false))
+              .as("seed %d: %s", seed, line)
+              .isNull();
+        }
+      }
+    }
+    assertThat(passed).isGreaterThan(10_000);
+  }
+
+  @Test
+  void usualLinesTakeTheQuickTest() {
+    assertThat(List.of("key1 value 1", "/app/user:7\t{\"name\": \"Zoë\"}", "a.b-c /usr/bin"))
+        .allMatch(OtherFormat::isPlain);
+  }
+
+  @Test
+  void longLineIsCheckedToItsEnd() {
+    String text = "x \"y\" \\\\".repeat(100_000);
+
+    assertThat(OtherFormat.doubtAbout("k " + text, Style.ESCAPED, false)).isNull();
+    assertThat(OtherFormat.doubtAbout("k=" + text, Style.PROPERTIES, false)).isNull();
+    assertThat(OtherFormat.doubtAbout("k " + text + " ", Style.RAW, false)).contains("trailing");
+    assertThat(OtherFormat.doubtAbout("k " + text + "\\t" + text, Style.ESCAPED, false))
+        .contains("literal backslash");
+  }
+
+  private static String word(Random random) {
+    StringBuilder word = new StringBuilder();
+    for (int parts = 1 + random.nextInt(4); parts > 0; parts--) {
+      List<String> from = random.nextInt(3) == 0 ? ODD : PLAIN;
+      word.append(from.get(random.nextInt(from.size())));
+    }
+    return word.toString();
+  }
+}
