@@ -16,7 +16,9 @@ import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
+import raftkv.client.Keys;
 import raftkv.client.KvEntry;
+import raftkv.client.KvValue;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
 
@@ -53,6 +55,9 @@ final class ListCommand implements Subcommand {
 
   @Mixin private PrefixArgument selection = new PrefixArgument();
 
+  private boolean breaksLines;
+  private boolean misleadsLoad;
+
   private PageRequest first(RootCommand shared) {
     String prefix = selection.get(shared);
     boolean isRange = !from.isEmpty() || !to.isEmpty();
@@ -83,7 +88,6 @@ final class ListCommand implements Subcommand {
     int size = pageSize != 0 ? pageSize : (int) Math.min(limit, Pages.MAX_ENTRIES);
     Pages pages =
         Pages.ofOneState(shared, flags.mode(), first(shared).withSize(size).with(part), limit);
-    AmbiguousEntries unlisted = new AmbiguousEntries(keysOnly, shared.escapesKeys());
     long left = limit;
     // Stops when the reader has closed the output.
     while (left > 0 && !shared.terminal().out().checkError()) {
@@ -94,7 +98,7 @@ final class ListCommand implements Subcommand {
       for (KvEntry entry : page.entries()) {
         if (left-- > 0) {
           printer.listed(entry, !keysOnly);
-          unlisted.add(entry);
+          inspect(shared.escapesKeys() ? "" : entry.key(), keysOnly ? KvValue.of("") : entry.value());
         }
       }
     }
@@ -102,12 +106,24 @@ final class ListCommand implements Subcommand {
       KeyHints.refusePattern(shared, selection.get(shared), flags.mode());
     }
     boolean isPlainText = !printer.isJson() && !shared.terminal().isOutTerminal();
-    if (isPlainText && !unlisted.isEmpty() && !shared.terminal().out().checkError()) {
-      printer.note(unlisted.toString());
-      if (unlisted.breaksLines() && !printer.isRaw()) {
-        printer.note("the output is not one line per entry: use -o json, or -o raw to accept that");
-        return ExitCode.USAGE;
-      }
+    return isPlainText && !shared.terminal().out().checkError() ? verdict(printer) : ExitCode.DONE;
+  }
+
+  private void inspect(String rawKey, KvValue value) {
+    String text = value.toText();
+    String line = rawKey + '\t' + text;
+    breaksLines |= line.contains("\n") || rawKey.endsWith("\r") || text.endsWith("\r");
+    boolean isBinary = Keys.isBinary(rawKey) || value instanceof KvValue.Raw;
+    misleadsLoad |= isBinary || line.contains("\\") || rawKey.contains(" ") || rawKey.contains("\t");
+  }
+
+  private int verdict(ResultPrinter printer) {
+    if (breaksLines && !printer.isRaw()) {
+      printer.note("an entry has a newline: use -o json or 'kv-cli export', or -o raw to accept that");
+      return ExitCode.USAGE;
+    }
+    if (!keysOnly && (breaksLines || misleadsLoad)) {
+      printer.note("'kv-cli load' would misread this list, so use 'kv-cli export' for it");
     }
     return ExitCode.DONE;
   }

@@ -70,7 +70,7 @@ class BinaryKeysIT {
         .isEqualTo("r/\\xff\\x00\nr/\\xff\n");
     assertThat(escaped.run("list --from r/ --to r/\\xff --keys")).isEqualTo("r/a\nr/\\xfe\n");
     assertThat(plain.with("KV_STDOUT_TTY", 1).run("list r/")).contains("r/\\xfe\tv\n");
-    assertThat(plain.attempt("list r/").err()).contains("with binary data", ": 3;");
+    assertThat(plain.attempt("list r/").err()).contains("would misread this list");
     assertThat(escaped.run("count r/\\xff")).isEqualTo("2\n");
     assertThat(escaped.run("del --prefix r/\\xff")).startsWith("2 keys deleted");
     assertThat(escaped.run("list r --keys")).isEqualTo("r/a\nr/\\xfe\nr0\n");

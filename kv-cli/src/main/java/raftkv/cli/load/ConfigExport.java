@@ -1,6 +1,14 @@
 package raftkv.cli.load;
 
+import java.io.IOException;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import raftkv.cli.common.FileError;
+import raftkv.cli.common.RemainingTime;
+import raftkv.os.OperatingSystem;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -21,18 +29,15 @@ import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
 import raftkv.client.ReadMode;
 
-/**
- * Exports one state of a prefix as a configuration file. Such a file has no end mark, so a part of
- * it would pass for the whole. Nothing is printed until all of it is known.
- */
+/** Exports one state of a prefix as configuration that sync reads back: a file or a folder. */
 final class ConfigExport {
-  private static final String USE_LOSSLESS = "export without --format";
+  private static final String USE_LOSSLESS = "export without --format or --to";
 
   private final RootCommand root;
   private final String prefix;
-  private final Syntax syntax;
   private final EnvWriter env = new EnvWriter();
   private final List<String> lines = new ArrayList<>();
+  private final Map<String, byte[]> files = new LinkedHashMap<>();
   private long bytes;
   private long leased;
 
@@ -42,17 +47,37 @@ final class ConfigExport {
     PROPERTIES
   }
 
-  ConfigExport(RootCommand root, String prefix, Syntax syntax) {
+  ConfigExport(RootCommand root, String prefix) {
     this.root = root;
     this.prefix = prefix;
-    this.syntax = syntax;
   }
 
-  int run(ReadMode mode) {
-    if (!read(root, prefix, mode, this::add)) {
+  int write(Path directory, ReadMode mode) throws InterruptedException {
+    if (OperatingSystem.isWindows()) {
+      throw new UsageError("--to must replace a symbolic link atomically, which Windows cannot do");
+    }
+    try (SwappedFolder folder = SwappedFolder.open(directory)) {
+      // The lock comes before the read, so that no export replaces a newer one.
+      folder.lock(new RemainingTime(root.timeoutOr(RootCommand.DEFAULT_TIMEOUT)));
+      if (!read(mode, this::addFile)) {
+        return ExitCode.NOT_MET;
+      }
+      String outcome = folder.replace(files) ? " files exported to " : " files unchanged in ";
+      root.note(files.size() + outcome + directory);
+      return ExitCode.DONE;
+    } catch (IOException | UncheckedIOException failure) {
+      root.note("cannot export to " + directory + ": " + FileError.describe(failure));
+      return ExitCode.UNAVAILABLE;
+    }
+  }
+
+  /** Such a file has no end mark, so nothing is printed until all of it is known. */
+  int print(Syntax syntax, ReadMode mode) {
+    bytes = "{\n}".length();
+    if (!read(mode, entry -> addLine(syntax, entry))) {
       return ExitCode.NOT_MET;
     }
-    print(root.terminal().out());
+    printLines(syntax, root.terminal().out());
     if (leased > 0) {
       root.note("warning: keys with a lease or TTL, which the file does not record: " + leased);
     }
@@ -63,7 +88,7 @@ final class ConfigExport {
    * Passes on one state of a prefix, without the keys of locks. If there is no other key, it says
    * so and returns false.
    */
-  static boolean read(RootCommand root, String prefix, ReadMode mode, Consumer<KvEntry> receiver) {
+  private boolean read(ReadMode mode, Consumer<KvEntry> receiver) {
     PageRequest all = PageRequest.of(prefix).withSize(Pages.MAX_ENTRIES);
     Pages pages = Pages.ofOneState(root, mode, all, Long.MAX_VALUE);
     boolean hasKeys = false;
@@ -82,10 +107,26 @@ final class ConfigExport {
     return hasKeys;
   }
 
-  private void add(KvEntry entry) {
+  private void addFile(KvEntry entry) {
+    String name = entry.key().substring(prefix.length());
+    String path = "/" + name + "/";
+    if (path.contains("//") || path.contains("/.")) {
+      throw new UsageError(
+          "cannot export '" + entry.key() + "': a segment is empty or starts with a dot");
+    }
+    // Java reads a file name that is not UTF-8 with U+FFFD, so sync refuses that character.
+    if (Keys.isBinary(name) || name.contains("\0") || name.contains("\ufffd")) {
+      throw new UsageError("cannot export '" + entry.key() + "': a file's name must be text");
+    }
+    byte[] value = entry.value().toBytes();
+    files.put(name, value);
+    count(Keys.toBytes(name).length + value.length);
+  }
+
+  private void addLine(Syntax syntax, KvEntry entry) {
     String line;
     try {
-      line = line(entry.key().substring(prefix.length()), entry.value().toBytes());
+      line = line(syntax, entry.key().substring(prefix.length()), entry.value().toBytes());
     } catch (UsageError unfit) {
       throw new UsageError("cannot export '" + entry.key() + "': " + unfit.getMessage());
     }
@@ -95,15 +136,19 @@ final class ConfigExport {
     }
     lines.add(line);
     leased += entry.leaseId() == 0 ? 0 : 1;
-    bytes += length + ",\n".length();
-    if (lines.size() > ConfigFormat.MAX_KEYS || bytes + "{\n}".length() > ConfigFormat.MAX_BYTES) {
+    count(length + ",\n".length());
+  }
+
+  private void count(int entryBytes) {
+    bytes += entryBytes;
+    if (lines.size() + files.size() > ConfigFormat.MAX_KEYS || bytes > ConfigFormat.MAX_BYTES) {
       throw new UsageError(
-          ("a configuration file has at most " + ConfigFormat.MAX_KEYS + " keys and ")
+          ("a configuration has at most " + ConfigFormat.MAX_KEYS + " keys and ")
               + (ConfigFormat.MAX_BYTES + " bytes: " + USE_LOSSLESS));
     }
   }
 
-  private String line(String name, byte[] stored) {
+  private String line(Syntax syntax, String name, byte[] stored) {
     String value = Utf8.text(stored, 0, stored.length);
     if (value == null || Keys.isBinary(name)) {
       throw new UsageError("the key or its value is not UTF-8: " + USE_LOSSLESS);
@@ -136,7 +181,7 @@ final class ConfigExport {
     return escaped.toString();
   }
 
-  private void print(PrintStream out) {
+  private void printLines(Syntax syntax, PrintStream out) {
     if (syntax != Syntax.JSON) {
       lines.forEach(out::println);
       return;

@@ -27,8 +27,7 @@ import raftkv.client.PageRequest;
 import raftkv.export.ExportFormat;
 
 /**
- * Writes keys and values in the format that load reads, byte for byte, or as a {@link ConfigExport}
- * or a {@link FolderExport}.
+ * Writes keys and values in the format that load reads, byte for byte, or as a {@link ConfigExport}.
  */
 @Command(
     name = "export",
@@ -38,7 +37,7 @@ import raftkv.export.ExportFormat;
     },
     footer = {
       "",
-      "An export is of one state, and leaves out the keys of locks. Without --format or --to, it is lossless.",
+      "An export is of one state, without locks. Without --format or --to, it is lossless.",
       "'load' rejects a truncated export. Default --timeout: 5s per page.",
     })
 public final class ExportCommand implements Subcommand {
@@ -82,11 +81,11 @@ public final class ExportCommand implements Subcommand {
     }
     try {
       if (folder != null) {
-        return new FolderExport(shared, prefix).run(folder, flags.mode());
+        return new ConfigExport(shared, prefix).write(folder, flags.mode());
       }
       return format == null
           ? exportAll(shared, prefix)
-          : new ConfigExport(shared, prefix, format).run(flags.mode());
+          : new ConfigExport(shared, prefix).print(format, flags.mode());
     } catch (KvException failure) {
       return new FailureReporter(shared).reportOnStderr("export", failure);
     }

@@ -215,7 +215,8 @@ class ExportTest {
     assertThat(fixture.call("list", "--keys").code()).isZero();
     assertThat(fixture.call("list", "l").code()).isZero();
     assertThat(list.out()).isEqualTo("k\ttwo\nlines\nl\tC:\\temp\n");
-    assertThat(list.err()).contains("with newlines: 1", "backslashes", ": 1;", "kv-cli export");
+    assertThat(list.err()).contains("has a newline", "kv-cli export");
+    assertThat(fixture.call("list", "l").err()).contains("would misread this list");
     assertThat(fixture.call("list", "-o", "json").err()).isEmpty();
     assertThat(fixture.call("list", "x").err()).isEmpty();
     assertThat(fixture.call("list", "--limit", "0").err()).isEmpty();
