@@ -122,6 +122,21 @@ class LockCommandIT {
     }
   }
 
+  /** kv-cli may not have learned the command's process id yet. */
+  @Test
+  void commandEndsIfKvCliIsKilledAsItStarts() {
+    for (String name : List.of("a", "b", "c")) {
+      String script = "echo $$ >pid; kill -s KILL $PPID; exec sleep 100";
+      kvCli(Map.of("KV_TIMEOUT", "30s"), "lock", name, "--", "sh", "-c", script);
+
+      List<String> isRunning =
+          List.of("sh", "-c", "grep -q '^State:.[^Z]' /proc/$(cat pid)/status");
+      Waiting.eventually("the command ends")
+          .until(
+              () -> Program.run(directory, Map.of(), Waiting.PATIENCE, isRunning).exitCode() != 0);
+    }
+  }
+
   /** Its command keeps starting processes, so some are always too new for kv-cli to know. */
   private Process startHolder(int number) throws IOException {
     String script =

@@ -127,8 +127,9 @@ final class GuardedCommand {
             lock, Objects.requireNonNullElse(stopTimeout, DEFAULT_STOP_TIMEOUT), margin, isPlanned);
     OptionalInt code;
     try (Watchdog watchdog = Watchdog.start()) {
+      var variables = Map.of(TOKEN, Long.toString(lock.token()), "KV_LOCK_RUN", watchdog.mark);
       code =
-          ChildProcess.start(words, Map.of(TOKEN, Long.toString(lock.token())), stdin(), watchdog)
+          ChildProcess.start(words, variables, stdin(), watchdog)
               .stoppingItsChildrenWhile(() -> stopTimeout != null && isPlanned.getAsBoolean())
               .await(
                   stop,

@@ -98,7 +98,8 @@ final class ListCommand implements Subcommand {
       for (KvEntry entry : page.entries()) {
         if (left-- > 0) {
           printer.listed(entry, !keysOnly);
-          inspect(shared.escapesKeys() ? "" : entry.key(), keysOnly ? KvValue.of("") : entry.value());
+          inspect(
+              shared.escapesKeys() ? "" : entry.key(), keysOnly ? KvValue.of("") : entry.value());
         }
       }
     }
@@ -114,12 +115,14 @@ final class ListCommand implements Subcommand {
     String line = rawKey + '\t' + text;
     breaksLines |= line.contains("\n") || rawKey.endsWith("\r") || text.endsWith("\r");
     boolean isBinary = Keys.isBinary(rawKey) || value instanceof KvValue.Raw;
-    misleadsLoad |= isBinary || line.contains("\\") || rawKey.contains(" ") || rawKey.contains("\t");
+    misleadsLoad |=
+        isBinary || line.contains("\\") || rawKey.contains(" ") || rawKey.contains("\t");
   }
 
   private int verdict(ResultPrinter printer) {
     if (breaksLines && !printer.isRaw()) {
-      printer.note("an entry has a newline: use -o json or 'kv-cli export', or -o raw to accept that");
+      printer.note(
+          "an entry has a newline: use -o json or 'kv-cli export', or -o raw to accept that");
       return ExitCode.USAGE;
     }
     if (!keysOnly && (breaksLines || misleadsLoad)) {

@@ -6,7 +6,8 @@ import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
-import java.util.StringJoiner;
+import java.util.UUID;
+import java.util.stream.Collectors;
 import raftkv.os.OperatingSystem;
 
 /**
@@ -19,6 +20,9 @@ final class Watchdog implements AutoCloseable {
    * The last line can be half a second old, so the script looks for newer descendants. It stops
    * each process first, which then cannot fork. Linux lists children in /proc, and slim images have
    * no pgrep; macOS has only pgrep. The traps are for signals to the whole process group.
+   *
+   * <p>If kv-cli dies just as the command starts, no line arrives. Linux then finds the command by
+   * the {@link #mark} in its environment, once it has had a moment to exec.
    */
   private static final String SCRIPT =
       """
@@ -29,20 +33,25 @@ final class Watchdog implements AutoCloseable {
         kill -s KILL $1
       }
       while read -r line; do known=$line; done
+      known=${known-$(sleep 0.1; grep -lF "$0" /proc/[0-9]*/environ | cut -d / -f 3)}
       kill -s STOP $known
       for pid in $known; do end $pid; done
       """;
 
+  /** A random text that the command must have in its environment. */
+  final String mark;
+
   private final PrintStream pipe;
   private String lastLine = "";
 
-  private Watchdog(OutputStream pipe) {
+  private Watchdog(String mark, OutputStream pipe) {
+    this.mark = mark;
     this.pipe = new PrintStream(pipe, true, StandardCharsets.US_ASCII);
   }
 
   /** Returns one that does nothing. */
   static Watchdog none() {
-    return new Watchdog(OutputStream.nullOutputStream());
+    return new Watchdog("", OutputStream.nullOutputStream());
   }
 
   /** Starts one, except on Windows. */
@@ -50,21 +59,19 @@ final class Watchdog implements AutoCloseable {
     if (OperatingSystem.isWindows()) {
       return none();
     }
-    ProcessBuilder shell = new ProcessBuilder("/bin/sh", "-c", SCRIPT);
+    String mark = UUID.randomUUID().toString();
+    ProcessBuilder shell = new ProcessBuilder("/bin/sh", "-c", SCRIPT, mark);
     // The caller's variables must not change the script, and its PATH may lack the programs.
     shell.environment().clear();
     shell.redirectOutput(Redirect.DISCARD).redirectError(Redirect.DISCARD);
-    return new Watchdog(shell.start().getOutputStream());
+    return new Watchdog(mark, shell.start().getOutputStream());
   }
 
   /** Replaces the processes to kill. Parents come first. */
   void guard(Collection<ProcessHandle> processes) {
-    StringJoiner ids = new StringJoiner(" ");
-    for (ProcessHandle process : processes) {
-      ids.add(Long.toString(process.pid()));
-    }
-    if (!ids.toString().equals(lastLine)) {
-      lastLine = ids.toString();
+    String line = processes.stream().map(each -> "" + each.pid()).collect(Collectors.joining(" "));
+    if (!line.equals(lastLine)) {
+      lastLine = line;
       pipe.println(lastLine);
     }
   }

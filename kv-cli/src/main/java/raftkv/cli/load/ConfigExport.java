@@ -3,23 +3,22 @@ package raftkv.cli.load;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import raftkv.cli.common.FileError;
-import raftkv.cli.common.RemainingTime;
-import raftkv.os.OperatingSystem;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.FileError;
 import raftkv.cli.common.Input;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.LockKeys;
 import raftkv.cli.common.Pages;
+import raftkv.cli.common.RemainingTime;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.Utf8;
@@ -28,6 +27,7 @@ import raftkv.client.KvEntry;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
 import raftkv.client.ReadMode;
+import raftkv.os.OperatingSystem;
 
 /** Exports one state of a prefix as configuration that sync reads back: a file or a folder. */
 final class ConfigExport {

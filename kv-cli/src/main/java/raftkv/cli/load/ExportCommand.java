@@ -27,7 +27,8 @@ import raftkv.client.PageRequest;
 import raftkv.export.ExportFormat;
 
 /**
- * Writes keys and values in the format that load reads, byte for byte, or as a {@link ConfigExport}.
+ * Writes keys and values in the format that load reads, byte for byte, or as a {@link
+ * ConfigExport}.
  */
 @Command(
     name = "export",
