@@ -66,6 +66,7 @@ class ExportFilesTest {
 
   @Test
   void filesHaveTheExactBytesAndSyncBackWithoutAChange() throws IOException {
+    cluster.client().put("web/bytes", KvValue.of(new byte[] {'a'}), WriteOptions.DEFAULT);
     try (Lock lock = cluster.client().lock("web/deploy")) {
       List<KvEntry> before = stored();
       export(ExitCode.DONE);
@@ -85,7 +86,7 @@ class ExportFilesTest {
     List<KvEntry> before = stored();
 
     export(ExitCode.DONE);
-    call("sync web/ --yes --from", folder);
+    run(ExitCode.NOT_MET, "sync web/ --yes --from", folder);
 
     assertThat(folder.resolve("token")).hasContent("secret");
     assertThat(stored()).isEqualTo(before);

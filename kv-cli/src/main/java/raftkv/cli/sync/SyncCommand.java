@@ -2,6 +2,8 @@ package raftkv.cli.sync;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
@@ -149,6 +151,9 @@ public final class SyncCommand implements Subcommand {
         plan.keepOtherKeys();
       } else {
         plan.guardPrefix(prefix, now.by().appliedIndex());
+      }
+      if (Files.isDirectory(Path.of(from.name()))) {
+        plan.ignoreTypes();
       }
       if (!nonAtomic) {
         plan.neverSplit();

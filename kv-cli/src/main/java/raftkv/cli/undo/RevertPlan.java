@@ -21,6 +21,7 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.ClusterLimits;
+import raftkv.cli.common.LockKeys;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvClient;
@@ -50,6 +51,7 @@ public final class RevertPlan implements AutoCloseable {
   private long requestBytes;
   private boolean replacesLeased;
   private boolean deletes = true;
+  private boolean comparesTypes = true;
   private boolean maySplit = true;
   private @Nullable RangeGuard rangeGuard;
   private TxnLimits limits = TxnLimits.DEFAULT;
@@ -125,6 +127,11 @@ public final class RevertPlan implements AutoCloseable {
     deletes = false;
   }
 
+  /** Takes text and bytes for equal, as a file does. Called before {@link #compare}. */
+  public void ignoreTypes() {
+    comparesTypes = false;
+  }
+
   /** Adds a {@link RangeGuard} for the current state's index. Called before {@link #compare}. */
   public void guardPrefix(String prefix, long index) {
     rangeGuard = new RangeGuard(prefix, index);
@@ -194,8 +201,8 @@ public final class RevertPlan implements AutoCloseable {
   private void add(@Nullable KvEntry found, @Nullable KvEntry wanted) {
     currentKeys += found == null ? 0 : 1;
     if (found != null && wanted != null) {
-      if (!found.value().equals(wanted.value()) || found.leaseId() != wanted.leaseId()) {
-        boolean isHeld = found.leaseId() != 0 && (!replacesLeased || isLockKey(found));
+      if (!isSame(found.value(), wanted.value()) || found.leaseId() != wanted.leaseId()) {
+        boolean isHeld = found.leaseId() != 0 && (!replacesLeased || LockKeys.isLockKey(found));
         add(
             isHeld || wanted.leaseId() != 0 ? Action.SKIP : Action.UPDATE,
             found.key(),
@@ -211,10 +218,8 @@ public final class RevertPlan implements AutoCloseable {
     }
   }
 
-  /** A holder's or waiter's key ends in its own lease. Only etcd's clients write the sign. */
-  private static boolean isLockKey(KvEntry entry) {
-    return entry.key().endsWith("/" + Long.toHexString(entry.leaseId()))
-        || entry.key().endsWith("/" + Long.toString(entry.leaseId(), 16));
+  private boolean isSame(KvValue one, KvValue other) {
+    return comparesTypes ? one.equals(other) : Arrays.equals(one.toBytes(), other.toBytes());
   }
 
   private void add(Action action, String key, @Nullable KvEntry found, @Nullable KvEntry wanted) {
@@ -277,6 +282,7 @@ public final class RevertPlan implements AutoCloseable {
       throws IOException {
     try (RevertPlan rest = new RevertPlan(directory, false)) {
       rest.deletes = deletes;
+      rest.comparesTypes = comparesTypes;
       rest.compare(found, expected, read -> {});
       rest.forEachRequired(change -> receiver.accept(change.key()));
     }
