@@ -50,6 +50,9 @@ final class ResumingWatch implements Endpoint.Movable {
   private boolean ended;
   private @Nullable Stream stream;
 
+  /** For the stream's silence, or the pause before the next stream. It holds the receiver. */
+  private Runnable cancelTimer = () -> {};
+
   /** A batch that the receiver has not asked for. No other one is fetched until then. */
   private @Nullable WatchBatch ready;
 
@@ -170,6 +173,7 @@ final class ResumingWatch implements Endpoint.Movable {
   }
 
   private void closeStream() {
+    cancelTimer.run();
     Stream open = stream;
     stream = null;
     if (open != null) {
@@ -240,6 +244,9 @@ final class ResumingWatch implements Endpoint.Movable {
   }
 
   private void onEnd(ErrorReader.ParsedError error) {
+    if (ended) {
+      return;
+    }
     CopyFailure why = error.failure();
     tlsError = error.hasTlsProblem() ? error : tlsError;
     boolean tooLate =
@@ -283,7 +290,7 @@ final class ResumingWatch implements Endpoint.Movable {
         rounds == 0
             ? 0
             : Math.min(policy.maxBackoffNanos(), policy.minBackoffNanos() << Math.min(rounds, 16));
-    Runnable unused = engine.loop().schedule(this::open, Math.max(pause, pauseNanos));
+    cancelTimer = engine.loop().schedule(this::open, Math.max(pause, pauseNanos));
   }
 
   /** One call to one node. Brings gRPC's callbacks to the loop. */
@@ -323,7 +330,7 @@ final class ResumingWatch implements Endpoint.Movable {
       if (silence >= SILENCE_NANOS) {
         onLost();
       } else {
-        Runnable unused = engine.loop().schedule(this::checkSilence, SILENCE_NANOS - silence);
+        cancelTimer = engine.loop().schedule(this::checkSilence, SILENCE_NANOS - silence);
       }
     }
 

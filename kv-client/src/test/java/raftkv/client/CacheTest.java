@@ -7,6 +7,7 @@ import static raftkv.client.fake.BusyMachine.TIMEOUT;
 import static raftkv.client.fake.Treatment.answer;
 
 import io.grpc.Status.Code;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -77,6 +78,41 @@ class CacheTest {
     assertThat(cache.view().get("c/b")).isNull();
     assertThat(first.index()).isEqualTo(3);
     assertThat(first).extracting(KvEntry::key).containsExactly("c/a", "c/b");
+  }
+
+  @Test
+  void aClosedCacheCanBeCollectedAtOnce() {
+    awaitCollection(closed(client.cache("c/")));
+  }
+
+  @Test
+  void aCacheThatIsClosedWhileItsWatchPausesCanBeCollectedAtOnce() {
+    List<String> trace = new CopyOnWriteArrayList<>();
+    KvClient traced =
+        fixture.connect(
+            ClientConfig.of(List.of(node.endpoint())).withTimeout(TIMEOUT).withTrace(trace::add));
+    WeakReference<KvCache> cache = new WeakReference<>(traced.cache("c/"));
+    lastWatch()
+        .end(Refusal.of(Code.UNAVAILABLE, "NOT_READY").retryAfterMillis(600_000).exception());
+    await().until(() -> trace.stream().anyMatch(line -> line.contains("the watch ended")));
+
+    awaitCollection(closed(Objects.requireNonNull(cache.get())));
+  }
+
+  private static WeakReference<KvCache> closed(KvCache cache) {
+    cache.close();
+    return new WeakReference<>(cache);
+  }
+
+  /** Gives up before the watch's timer would have fired. */
+  private static void awaitCollection(WeakReference<KvCache> cache) {
+    await()
+        .atMost(Duration.ofNanos(ResumingWatch.SILENCE_NANOS).minusSeconds(1))
+        .until(
+            () -> {
+              System.gc();
+              return cache.refersTo(null);
+            });
   }
 
   @Test
