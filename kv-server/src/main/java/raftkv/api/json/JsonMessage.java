@@ -45,7 +45,7 @@ final class JsonMessage implements Content {
   void measure() {
     ByteBuf scratch = Unpooled.buffer(NAMES_BYTES + 2 * Math.min(wireBytes(), MEASURE_STEP_BYTES));
     try {
-      JsonPrinter trial = new JsonPrinter(type, wire.duplicate(), scratch);
+      JsonPrinter trial = new JsonPrinter(type, wire, scratch);
       boolean done = trial.print(scratch, MEASURE_STEP_BYTES);
       length = (long) prefix.length() + scratch.readableBytes() + suffix.length();
       if (done && !inStream) {

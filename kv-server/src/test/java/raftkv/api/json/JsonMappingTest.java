@@ -117,7 +117,8 @@ class JsonMappingTest {
 
   @Test
   void printsEveryResponseAsProtobufDoesInPiecesOfAnySize() throws Exception {
-    JsonFormat.Printer reference = JsonFormat.printer().preservingProtoFieldNames();
+    JsonFormat.Printer reference =
+        JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
     for (Descriptors.MethodDescriptor method : METHODS) {
       for (int i = 0; i < 10; i++) {
         Message response = message(method.getOutputType(), 0);
@@ -127,8 +128,21 @@ class JsonMappingTest {
                 .replace("bytes_value\"", "value_bytes\"")
                 .replace("bytes_key\"", "key_bytes\"");
 
-        assertThat(strictly(print(response))).isEqualTo(strictly(expected));
+        assertThat(print(response)).isEqualTo(expected + "\n");
       }
+    }
+  }
+
+  /** Unlike the reference, which also escapes HTML, and has short escapes such as that of a tab. */
+  @Test
+  void escapesOnlyWhatJsonRequiresWhereverAPieceEnds() {
+    String text = "\0\b\t\n\f\r\37\"\\/<'=\177\u0080\u2028😀";
+    String escaped = "\\u0000\\u0008\\u0009\\n\\u000c\\u000d\\u001f\\\"\\\\/<'=\177\u0080\u2028😀";
+    for (int length = 0; length < 3_200; length++) {
+      String plain = "x".repeat(length);
+
+      assertThat(print(GetRequest.newBuilder().setKey(plain + text).build()))
+          .isEqualTo("{\"key\":\"" + plain + escaped + "\"}\n");
     }
   }
 
