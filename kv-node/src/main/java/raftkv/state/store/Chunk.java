@@ -1,6 +1,7 @@
 package raftkv.state.store;
 
 import java.util.Arrays;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import raftkv.state.model.KvEntry;
@@ -77,6 +78,16 @@ final class Chunk {
       }
     }
     return null;
+  }
+
+  /** As {@link History.View#visitBackwards}, for some records of this chunk. */
+  void visitBackwards(long from, long end, KeyFilter keys, Consumer<Change> visitor) {
+    int first = (int) (from % SIZE);
+    for (int i = (int) (end - from) - 1; i >= 0; i--) {
+      if (keys.mayContain(keyHashes[first + i]) || entries[2 * (first + i) + 1] == null) {
+        visitor.accept(change(from + i));
+      }
+    }
   }
 
   void set(long number, Change change, long[] totals) {

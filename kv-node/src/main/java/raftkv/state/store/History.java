@@ -1,5 +1,6 @@
 package raftkv.state.store;
 
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
@@ -175,6 +176,18 @@ public final class History {
         found = table.chunkOf(from).find(key, keyHash, from, Math.min(end, Chunk.endOf(from)));
       }
       return found;
+    }
+
+    /**
+     * Visits the deletes and the changes of some keys, from the newest down to a number. It skips
+     * the others without touching their entries. The visitor may add keys.
+     */
+    void visitBackwards(long lowest, KeyFilter keys, Consumer<Change> visitor) {
+      for (long to = end; to > lowest; ) {
+        long from = Math.max(lowest, Chunk.endOf(to - 1) - Chunk.SIZE);
+        table.chunkOf(from).visitBackwards(from, to, keys, visitor);
+        to = from;
+      }
     }
   }
 

@@ -13,6 +13,9 @@ import raftkv.state.model.KvEntry;
 public final class KvView implements EntrySource {
   private static final byte[] FIRST_KEY = {};
 
+  /** Scanning a range for its changed keys pays off from this many changes for each of its keys. */
+  private static final int MIN_CHANGES_PER_KEY = 8;
+
   private final Node root;
 
   KvView(Node root) {
@@ -90,26 +93,50 @@ public final class KvView implements EntrySource {
    * Returns the entries after an earlier index, by undoing the changes since. The result shares the
    * untouched nodes with this view, and is valid as long as this view is.
    *
+   * <p>Most changes are usually outside the range, and their entries have long left the CPU's
+   * caches. They are skipped by hash. That misses no key: going backwards, the first change of each
+   * is either its entry in this view, or a delete.
+   *
    * @param history the changes up to this view
    * @param range the keys to roll back. The result must not be read outside it
    */
   public KvView rolledBack(History.View history, long index, KeyRange range) {
     KvStore past = new KvStore(root);
     long first = history.numberOf(index + 1);
-    for (long number = history.end - 1; number >= first; number--) {
-      History.Change change = history.at(number);
-      KvEntry before = change.before();
-      boolean hasEarlierChange = before != null && before.modIndex() > index;
-      if (hasEarlierChange || !range.contains(change.key())) {
-        continue;
-      }
-      if (before == null) {
-        past.remove(change.key());
-      } else {
-        past.put(before);
-      }
-    }
+    boolean isNarrow = count(range) < (history.end - first) / MIN_CHANGES_PER_KEY;
+    KeyFilter changed = isNarrow ? keysWrittenAfter(index, range) : KeyFilter.full();
+    history.visitBackwards(
+        first,
+        changed,
+        change -> {
+          KvEntry before = change.before();
+          boolean hasEarlierChange = before != null && before.modIndex() > index;
+          if ((hasEarlierChange && change.after() != null) || !range.contains(change.key())) {
+            return;
+          }
+          if (hasEarlierChange) {
+            changed.add(change.key());
+          } else if (before == null) {
+            past.remove(change.key());
+          } else {
+            past.put(before);
+          }
+        });
     return past.current();
+  }
+
+  private KeyFilter keysWrittenAfter(long index, KeyRange range) {
+    KeyFilter keys = KeyFilter.empty();
+    scan(
+        range,
+        false,
+        entry -> {
+          if (entry.modIndex() > index) {
+            keys.add(entry.keyArray());
+          }
+          return true;
+        });
+    return keys;
   }
 
   /** Returns a view of these entries alone. Their keys have to ascend. */
