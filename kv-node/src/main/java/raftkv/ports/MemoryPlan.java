@@ -131,7 +131,7 @@ public final class MemoryPlan {
 
   /** A larger cache of values would cost more in garbage collection than it saves in reads. */
   public static long valueCache(long heapBytes) {
-    return Math.min(8L << 20, heapBytes / 32 - stateHashes(heapBytes));
+    return Math.min(12L << 20, heapBytes / 32 - stateHashes(heapBytes));
   }
 
   /** The state hashes and entry checksums of past indexes: 524,288 in a heap of 1 GiB. */

@@ -81,6 +81,10 @@ public final class LoadedValues {
     values.forEach(cache::add);
   }
 
+  void addAsListTo(ValueCache cache) {
+    cache.addListed(values);
+  }
+
   private final class Receiver implements ValueReceiver {
     @Override
     public boolean wants(ValueHandle handle) {

@@ -133,6 +133,11 @@ public final class ValueLoader {
     }
   }
 
+  /** Offers the cache the values that the read worker has loaded for a list. */
+  void cacheList(LoadedValues values) {
+    values.addAsListTo(cache);
+  }
+
   ValueStore.Pin pin() {
     return store.pin();
   }

@@ -18,6 +18,9 @@ import raftkv.values.ValueUnavailable;
 final class WorkerScan<H, A> {
   private static final long KEPT_BYTES = 8 << 20;
 
+  /** A cached list runs on the loop, so a larger one would take most of a turn. */
+  private static final long MAX_CACHED_BYTES = 1 << 20;
+
   private interface LoopStep {
     /** Returns whether the read still needs the worker. */
     boolean run() throws Rejection;
@@ -80,7 +83,12 @@ final class WorkerScan<H, A> {
     }
     A response = draft.response().get();
     long bytes = responder.sizeOf(response);
-    return () -> respond(response, bytes);
+    return () -> {
+      if (draft.bytes() <= MAX_CACHED_BYTES) {
+        scheduler.loader.cacheList(values);
+      }
+      return respond(response, bytes);
+    };
   }
 
   private boolean respond(A response, long bytes) {

@@ -42,8 +42,8 @@ import raftkv.storage.wal.RecoveredLog;
 import raftkv.storage.wal.WalConfig;
 
 /**
- * The platform of a node in tests: a disk in memory, workers in virtual time, and no value cache.
- * Everything else is the production node.
+ * The platform of a node in tests: a disk in memory, workers in virtual time, and by default no
+ * value cache. Everything else is the production node.
  */
 public abstract class MemoryPlatform implements Platform {
   static final long TOKEN_KEY_NANOS = 10_000 * MILLI;
@@ -67,6 +67,7 @@ public abstract class MemoryPlatform implements Platform {
 
   @Nullable Port clientPort;
   int newestLevel = FormatLevel.NEWEST.number();
+  long valueCacheBytes;
   long historyBytes = 16 << 20;
   long historyFloorBytes = LimitBook.MIN_BYTES_ON_FULL_DISK;
   WalConfig wal = segmentsOf(64 << 10);
@@ -110,7 +111,7 @@ public abstract class MemoryPlatform implements Platform {
     config = tuning.apply(cluster.configOf(id));
     TokenKeySource tokenKeys =
         new TokenKeySource(new Xoshiro256(id.value()), cluster::wallMillis, TOKEN_KEY_NANOS);
-    Node.open(this, new Node.Settings(config, wal, requestLimits, 0, tokenKeys));
+    Node.open(this, new Node.Settings(config, wal, requestLimits, valueCacheBytes, tokenKeys));
   }
 
   @Override
