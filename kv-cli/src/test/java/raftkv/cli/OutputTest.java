@@ -1,11 +1,13 @@
 package raftkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -50,10 +52,38 @@ class OutputTest {
 
     assertThat(list.code()).isEqualTo(ExitCode.UNAVAILABLE);
     assertThat(list.err()).isEqualTo(SENTENCE);
-    assertThat(fixture.cluster().node(1).received())
-        .filteredOn(ListRequest.class::isInstance)
-        .isNotEmpty()
-        .allMatch(request -> ((ListRequest) request).getPageToken().isEmpty());
+    assertThat(laterPages()).as("at most the page that was read ahead").isLessThan(2);
+  }
+
+  @Test
+  void listRequestsTheNextPageBeforeItPrintsButNoneBeyondItsLimit() {
+    for (int i = 0; i < 8; i++) {
+      fixture.call("put", "k" + i, "v");
+    }
+    OutputStream waitsForSecondPage =
+        new OutputStream() {
+          @Override
+          public void write(int one) {
+            await()
+                .atMost(Duration.ofSeconds(20))
+                .pollDelay(Duration.ZERO)
+                .until(() -> laterPages() > 0);
+          }
+        };
+    PrintStream out = new PrintStream(waitsForSecondPage, false, StandardCharsets.UTF_8);
+
+    Call list = fixture.callInto(out, "list", "--page-size", "2", "--limit", "4");
+
+    assertThat(list.code()).isEqualTo(ExitCode.DONE);
+    assertThat(laterPages()).isOne();
+  }
+
+  private long laterPages() {
+    return fixture.cluster().node(1).received().stream()
+        .map(request -> request instanceof ListRequest list ? list.getPageToken() : "")
+        .filter(token -> !token.isEmpty())
+        .distinct()
+        .count();
   }
 
   /** Commands such as {@code head -1} close the pipe early. */

@@ -44,6 +44,9 @@ public final class ExportFormat {
 
   /** Escapes a key so that it is one word. */
   public static String key(byte[] key) {
+    if (isPlain(key, '!')) {
+      return new String(key, StandardCharsets.US_ASCII);
+    }
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
     ByteBuffer in = ByteBuffer.wrap(key);
     CharBuffer text = CharBuffer.allocate(key.length);
@@ -61,14 +64,27 @@ public final class ExportFormat {
 
   /** Escapes a value, including spaces and invisible characters at its ends. */
   public static String value(byte[] value, boolean isText) {
-    String written;
-    try {
-      written =
-          ofText(StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value)).toString());
-    } catch (CharacterCodingException notText) {
-      written = ofBytes(value);
-    }
+    String written =
+        isPlain(value, ' ') ? new String(value, StandardCharsets.US_ASCII) : ofAny(value);
     return withVisibleEnds(isText ? written : BYTES + written);
+  }
+
+  /** Whether all bytes are printable ASCII from {@code lowest} on, and none is a backslash. */
+  private static boolean isPlain(byte[] bytes, char lowest) {
+    for (byte one : bytes) {
+      if (one < lowest || one == '\\' || one == 0x7f) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static String ofAny(byte[] value) {
+    try {
+      return ofText(StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(value)).toString());
+    } catch (CharacterCodingException notText) {
+      return ofBytes(value);
+    }
   }
 
   /**
@@ -80,6 +96,9 @@ public final class ExportFormat {
     }
     int first = text.codePointAt(0);
     int last = text.codePointBefore(text.length());
+    if (!isInvisible(first) && !isInvisible(last)) {
+      return text;
+    }
     int from = Character.charCount(first);
     int to = text.length() - Character.charCount(last);
     StringBuilder written = new StringBuilder(text.length() + 16);
@@ -101,9 +120,20 @@ public final class ExportFormat {
   }
 
   private static String ofText(String text) {
-    StringBuilder written = new StringBuilder(text.length() + 16);
-    text.replace("\\", "\\\\").codePoints().forEach(character -> appendVisible(written, character));
-    return written.toString();
+    return visible(text.replace("\\", "\\\\"));
+  }
+
+  /** Escapes the hidden characters, none of which has surrogates. */
+  public static String visible(String text) {
+    StringBuilder written = new StringBuilder();
+    int plain = 0;
+    for (int at = 0; at < text.length(); at++) {
+      if (isHidden(text.charAt(at))) {
+        appendVisible(written.append(text.substring(plain, at)), text.charAt(at));
+        plain = at + 1;
+      }
+    }
+    return written.append(text.substring(plain)).toString();
   }
 
   /** Escapes bytes that are not text. Printable ASCII characters stay, except for backslashes. */

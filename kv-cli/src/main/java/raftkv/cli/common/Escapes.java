@@ -40,9 +40,7 @@ public final class Escapes {
 
   /** Escapes only the hidden characters and the bytes of binary keys, for output to people. */
   public static String visible(String text) {
-    StringBuilder visible = new StringBuilder(text.length() + 16);
-    printable(text).codePoints().forEach(one -> ExportFormat.appendVisible(visible, one));
-    return visible.toString();
+    return ExportFormat.visible(printable(text));
   }
 
   /**

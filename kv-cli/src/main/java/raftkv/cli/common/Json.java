@@ -1,6 +1,7 @@
 package raftkv.cli.common;
 
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -97,27 +98,22 @@ public final class Json {
 
   private void quote(String value) {
     text.append('"');
+    int plain = 0;
     for (int i = 0; i < value.length(); i++) {
       char c = value.charAt(i);
-      switch (c) {
-        case '"' -> text.append("\\\"");
-        case '\\' -> text.append("\\\\");
-        case '\n' -> text.append("\\n");
-        case '\r' -> text.append("\\r");
-        case '\t' -> text.append("\\t");
-        default -> character(c);
+      if (c == '"' || c == '\\' || Character.isISOControl(c)) {
+        text.append(value.substring(plain, i)).append('\\');
+        plain = i + 1;
+        switch (c) {
+          case '"', '\\' -> text.append(c);
+          case '\n' -> text.append('n');
+          case '\r' -> text.append('r');
+          case '\t' -> text.append('t');
+          default -> text.append('u').append(HexFormat.of().toHexDigits(c));
+        }
       }
     }
-    text.append('"');
-  }
-
-  private void character(char c) {
-    if (!Character.isISOControl(c)) {
-      text.append(c);
-      return;
-    }
-    String hex = Integer.toHexString(c);
-    text.append("\\u").append("0000", 0, 4 - hex.length()).append(hex);
+    text.append(value.substring(plain)).append('"');
   }
 
   @Override

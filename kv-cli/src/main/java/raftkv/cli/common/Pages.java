@@ -1,6 +1,7 @@
 package raftkv.cli.common;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ListPage;
 import raftkv.client.PageRequest;
@@ -18,9 +19,10 @@ public final class Pages {
   private final RemainingTime time;
   private ReadMode mode;
   private @Nullable PageRequest next;
+  private @Nullable CompletableFuture<ListPage> ahead;
 
-  /** A first page with fewer entries than this needs more pages of its state. */
-  private final long entriesOfOneState;
+  /** How many more entries the caller wants from the state of the first page. */
+  private long entriesOfOneState;
 
   private Pages(RootCommand root, ReadMode mode, PageRequest first, long entriesOfOneState) {
     this.root = root;
@@ -50,20 +52,23 @@ public final class Pages {
     if (wanted == null) {
       return null;
     }
-    ListPage page = read(wanted);
+    ListPage page = Futures.on(ahead == null ? request(wanted) : ahead);
     boolean hasMore = !page.nextPageToken().isEmpty();
     if (hasMore && mode.atIndex() == 0 && page.entries().size() < entriesOfOneState) {
       // Only the token of a page that was read at an index keeps that index. Most lists have a
       // single page, which so costs one request and needs no history.
       mode = mode.at(page.index());
-      page = read(wanted);
+      page = Futures.on(request(wanted));
     }
     next = page.nextPageToken().isEmpty() ? null : wanted.after(page);
+    entriesOfOneState -= page.entries().size();
+    // The node reads the next page while the caller prints this one.
+    ahead = next != null && entriesOfOneState > 0 ? request(next) : null;
     return page;
   }
 
-  private ListPage read(PageRequest wanted) {
+  private CompletableFuture<ListPage> request(PageRequest wanted) {
     Duration timeout = root.hasTimeout() ? time.rest() : RootCommand.DEFAULT_TIMEOUT;
-    return Futures.on(root.client().async().list(wanted, mode, timeout));
+    return root.client().async().list(wanted, mode, timeout);
   }
 }
