@@ -41,7 +41,7 @@ class VisibleOutputTest {
         "list -o json",
         "list --keys",
         "export",
-        "cas k v --if-value w",
+        "cas k v --if-value w -o json",
         "del KEY"
       })
   void nothingStoredControlsATerminal(String command) {
