@@ -114,8 +114,10 @@ final class DelCommand implements Subcommand {
       shared.terminal().requirePerson("del --prefix ''", "--yes to delete every key");
     }
     boolean asks = !yes && shared.terminal().needsConfirmation();
-    // After an unknown outcome, the undo needs an index from before the request.
-    CountResult before = countIfPermitted(shared, range);
+    // After an unknown outcome, the undo needs an index from before the request. The delete does
+    // not depend on this read: the user may have the right to write only.
+    CountResult before =
+        Futures.orNull(shared.client().async().count(range, ReadMode.LINEARIZABLE));
     if (asks
         && (before == null || before.count() > 0)
         && !shared.terminal().confirm(question(shared, begin, before))) {
@@ -140,18 +142,6 @@ final class DelCommand implements Subcommand {
       interrupt.forget();
     }
     return printDeleted(printer, undo, begin, deletion);
-  }
-
-  /** Returns null for a user who may only write. */
-  private static @Nullable CountResult countIfPermitted(RootCommand shared, KeyRange range) {
-    try {
-      return shared.client().count(range, ReadMode.LINEARIZABLE);
-    } catch (KvException failure) {
-      if (!failure.reason().equals(KvException.PERMISSION_DENIED)) {
-        throw failure;
-      }
-      return null;
-    }
   }
 
   /** Prints the undo, but no count, because a request may have deleted more. */

@@ -121,14 +121,7 @@ class OverlappingSyncsTest {
     String option = pick(List.of("", "", " --keep", " --replace-leased"));
     String command = "sync " + prefix + " --from " + fileOf(source, prefix) + option;
     Set<Long> othersWrites = new TreeSet<>();
-    Runnable others =
-        () -> {
-          long before = readHistory();
-          for (int steps = depth < MAX_DEPTH ? random.nextInt(3) : 0; steps > 0; steps--) {
-            step(depth + 1);
-          }
-          othersWrites.addAll(states.subMap(before, false, readHistory(), true).keySet());
-        };
+    Runnable others = () -> othersWrites.addAll(interfere(depth));
 
     Call call =
         random.nextInt(3) == 0
@@ -155,6 +148,15 @@ class OverlappingSyncsTest {
               assertThat(RacingCli.undoOf(call)).as(story).endsWith(" --to " + (first - 1));
               undos.add(new Undo(RacingCli.undoOf(call), prefix, first - 1));
             });
+  }
+
+  /** Takes a few steps, and returns the indexes at which they wrote. */
+  private Set<Long> interfere(int depth) {
+    long before = readHistory();
+    for (int steps = depth < MAX_DEPTH ? random.nextInt(3) : 0; steps > 0; steps--) {
+      step(depth + 1);
+    }
+    return states.subMap(before, false, readHistory(), true).keySet();
   }
 
   /** Mostly keeps the stored values: no condition sees the deletion of an unchanged key. */

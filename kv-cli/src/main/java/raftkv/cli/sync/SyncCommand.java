@@ -39,9 +39,9 @@ import raftkv.proto.kv.v1.AdjustableLimits;
     customSynopsis = "kv-cli sync [options] PREFIX/ --from SOURCE",
     footer = {
       "",
-      "Keys that the source lacks are deleted. Keys with a lease or TTL are skipped; if the source has one, nothing is written (exit code 1). Nested names"
-          + " are joined with /, and values stay as written. If the source is invalid or empty,"
-          + " nothing is written (exit code 2).",
+      "Keys that the source lacks are deleted, unless they have a lease or TTL. Nested names are"
+          + " joined with /, and values stay as written. Nothing is written if the source is"
+          + " invalid or empty (exit code 2), or if one of its keys has a lease (exit code 1).",
     })
 public final class SyncCommand implements Subcommand {
   /** Each conflict means that another writer has succeeded, so there is no need to pause. */

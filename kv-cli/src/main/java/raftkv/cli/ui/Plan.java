@@ -245,11 +245,10 @@ final class Plan {
     long writes = changes.writes();
     long skipped = changes.count(Action.SKIP);
     if (writes == 0) {
+      String nothing = "Nothing to " + verb.toLowerCase(Locale.ROOT);
       page.notice(
           skipped > 0 ? Tone.WARNING : Tone.NEUTRAL,
-          skipped > 0
-              ? "All differences are skipped"
-              : "Nothing to " + verb.toLowerCase(Locale.ROOT),
+          skipped > 0 ? "All differences are skipped" : nothing,
           skipped > 0 || target == 0
               ? ""
               : scope.limit("The state is the same as at index " + target));
@@ -321,10 +320,7 @@ final class Plan {
 
   private void addFailure(Page page) {
     if (failure != null && revert != null && revert.isComplete()) {
-      page.problem(
-          409,
-          "Other keys may have changed after the preview",
-          "That could not be checked. Preview again to see them.");
+      page.problem(409, "Other keys may have changed meanwhile", "Preview again to see them.");
     } else if (failure instanceof KvException refused
         && refused.reason().equals(KvException.COMPACTED)) {
       page.problem(
@@ -375,21 +371,10 @@ final class Plan {
     if (!isComplete) {
       String field = undo != null ? "undo" : target == 0 ? "delete" : "to";
       String goal = undo != null ? undo.field() : Long.toString(target);
-      page.post("", "Preview again", "plan", place.field(), name, field, goal);
-      if (revert != null
-          && failure instanceof KvException refused
-          && revert.deletesMayHelp(refused)) {
-        page.post(
-            "",
-            "Delete first, to make room…",
-            "plan",
-            place.field(),
-            name,
-            field,
-            goal,
-            "split",
-            "1");
-      }
+      boolean isFull =
+          revert != null && failure instanceof KvException e && revert.deletesMayHelp(e);
+      String text = isFull ? "Delete first, to make room…" : "Preview again";
+      page.post("", text, "plan", place.field(), name, field, goal, "split", isFull ? "1" : "");
     }
     if (revert != null && revert.isUncertain()) {
       String before = Long.toString(revert.indexBefore(scope.index()));

@@ -9,6 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
+import raftkv.cli.common.CommandText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.KeyHints;
@@ -82,12 +83,7 @@ public final class HistoryCommand implements Subcommand {
         printer.printArchiveHint(since);
       }
       if (event == null) {
-        KeyOrPrefix.refuseIfMistyped(shared, keys);
-        printer.hint("no changes from index " + changes.firstIndex() + " on");
-        if (now.count() == 0 && keys instanceof KeyRange.Key one && one.key().endsWith("/")) {
-          KeyHints.aboutKey(shared, one.key(), "history --prefix");
-          code = ExitCode.worse(code, ExitCode.NOT_MET);
-        }
+        code = ExitCode.worse(code, reportNoChanges(shared, keys, changes.firstIndex()));
       }
       for (long count = 1; event != null; event = changes.next(), count++) {
         print(printer, event, times.around(event.index()));
@@ -98,6 +94,18 @@ public final class HistoryCommand implements Subcommand {
       }
     }
     return code;
+  }
+
+  /** Fails if the user has probably meant a prefix. */
+  private static int reportNoChanges(RootCommand root, KeyRange keys, long firstIndex) {
+    String name = CommandText.keyOrPrefix(keys);
+    KeyHints.refusePattern(root, name, ReadMode.LINEARIZABLE);
+    root.note("no changes from index " + firstIndex + " on");
+    if (keys instanceof KeyRange.Key && name.endsWith("/") && !root.client().get(name).found()) {
+      KeyHints.aboutKey(root, name, "history --prefix");
+      return ExitCode.NOT_MET;
+    }
+    return ExitCode.DONE;
   }
 
   /** Loads the marks that a point needs, and rejects a time in the future. */

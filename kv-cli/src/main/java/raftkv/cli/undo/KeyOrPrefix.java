@@ -3,12 +3,9 @@ package raftkv.cli.undo;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import raftkv.cli.common.CommandText;
-import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
 import raftkv.client.KeyRange;
-import raftkv.client.ReadMode;
 
 /** The keys of history and revert. */
 final class KeyOrPrefix {
@@ -25,11 +22,6 @@ final class KeyOrPrefix {
 
   @Parameters(arity = "0..1", paramLabel = "KEY", description = "A single key.")
   private @Nullable String key;
-
-  /** For a command that found nothing to do: refuses a name that was meant as a pattern. */
-  static void refuseIfMistyped(RootCommand root, KeyRange keys) {
-    KeyHints.refusePattern(root, CommandText.keyOrPrefix(keys), ReadMode.LINEARIZABLE);
-  }
 
   KeyRange range(RootCommand root) {
     if (key != null && !key.isEmpty() && prefix == null) {

@@ -13,6 +13,7 @@ import raftkv.cli.common.CommandText;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
+import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
@@ -36,7 +37,8 @@ import raftkv.units.PointInTime;
     footer = {
       "",
       "Keys created since are deleted. Keys with a lease or TTL are skipped. A key that"
-          + " changes during the revert is not overwritten. The exit code is 1 after such a conflict, or if all differences were skipped. Changes that fit one"
+          + " changes during the revert is not overwritten. The exit code is 1 after such a"
+          + " conflict, or if all differences were skipped. Changes that fit one"
           + " transaction, by default 128 keys and 2 MiB, are atomic.",
       "",
       KeyOrPrefix.WHEN,
@@ -250,7 +252,7 @@ public final class RevertCommand implements Subcommand {
         throws IOException {
       steps.compare(now, target, entries);
       if (plan.writes() + plan.count(Action.SKIP) == 0) {
-        KeyOrPrefix.refuseIfMistyped(shared, keys);
+        KeyHints.refusePattern(shared, CommandText.keyOrPrefix(keys), ReadMode.LINEARIZABLE);
       }
     }
   }

@@ -203,11 +203,8 @@ public final class RevertPlan implements AutoCloseable {
     if (found != null && wanted != null) {
       if (!isSame(found.value(), wanted.value()) || found.leaseId() != wanted.leaseId()) {
         boolean isHeld = found.leaseId() != 0 && (!replacesLeased || LockKeys.isLockKey(found));
-        add(
-            isHeld || wanted.leaseId() != 0 ? Action.SKIP : Action.UPDATE,
-            found.key(),
-            found,
-            wanted);
+        Action action = isHeld || wanted.leaseId() != 0 ? Action.SKIP : Action.UPDATE;
+        add(action, found.key(), found, wanted);
       } else if (rangeGuard != null) {
         rangeGuard.addUnchanged(found);
       }
