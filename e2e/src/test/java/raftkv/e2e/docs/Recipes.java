@@ -37,6 +37,7 @@ final class Recipes {
     shell.install("git", "cp", "date");
     deployFromGit();
     shareABase();
+    reviewAndDrift();
     environment();
     filesFollowPrefix();
     cronJob();
@@ -77,6 +78,19 @@ final class Recipes {
     assertThat(entries("prod/"))
         .map(KvEntry::key)
         .containsExactly("prod/db/host", "prod/db/password");
+  }
+
+  private void reviewAndDrift() throws IOException {
+    String check = script("detect-drift-in-ci");
+    shell.run(check);
+    client.put("prod/db/host", "by hand");
+
+    assertThat(shell.run(script("review-a-change-in-ci"))).startsWith("update\tprod/db/host\n");
+    assertThat(shell.run("(" + check + ") || echo $?"))
+        .isEqualTo("update\tprod/db/host\nthe prefix differs from the source\n1\n");
+
+    assertThat(test.valueOf("prod/db/host")).isEqualTo("by hand");
+    client.put("prod/db/host", "db2");
   }
 
   private void environment() throws IOException {
