@@ -12,7 +12,9 @@ import raftkv.client.Keys;
  * and the C1 controls, which a terminal would interpret.
  */
 public final class Json {
-  private final StringBuilder text = new StringBuilder("{");
+  private static final int TYPICAL_LENGTH = 256;
+
+  private final StringBuilder text = new StringBuilder(TYPICAL_LENGTH).append('{');
 
   public Json with(String name, @Nullable String value) {
     name(name);

@@ -121,13 +121,15 @@ enum OtherFormat {
   /** A quick test for the usual lines, in which {@link #examine} would find nothing. */
   static boolean isPlain(String line) {
     char last = line.isEmpty() ? ' ' : line.charAt(line.length() - 1);
+    int end = endOfKey(line, Style.RAW);
+    boolean allowsEscapes = line.startsWith("\t", end) && !line.startsWith(":", end + 2);
     return last > ' '
         && last < 0x7f
         && PLAIN_BEGINNING.matcher(line).lookingAt()
-        && line.indexOf('\\') < 0
+        && (allowsEscapes || line.indexOf('\\') < 0)
         && line.indexOf('\r') < 0
         && line.indexOf(0x1b) < 0
-        && line.indexOf('\t', endOfKey(line, Style.RAW) + 1) < 0;
+        && line.indexOf('\t', end + 1) < 0;
   }
 
   static @Nullable String examine(String line, Style style, boolean isDeclared) {

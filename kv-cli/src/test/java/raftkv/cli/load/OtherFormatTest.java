@@ -39,6 +39,8 @@ class OtherFormatTest {
   void usualLinesTakeTheQuickTest() {
     assertThat(List.of("key1 value 1", "/app/user:7\t{\"name\": \"Zoë\"}", "a.b-c /usr/bin"))
         .allMatch(OtherFormat::isPlain);
+    assertThat(OtherFormat.isPlain("k\ttwo\\nlines")).isTrue();
+    assertThat(OtherFormat.isPlain("k\tC:\\new")).isFalse();
   }
 
   @Test
