@@ -1,5 +1,6 @@
 package raftkv.boot;
 
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.Platform.Job;
 import raftkv.errors.ExitCode;
@@ -104,7 +105,7 @@ public final class Node {
             host.transport(),
             observed.machine(machine),
             fences,
-            from.snapshots(host, machine),
+            from.snapshots(host, machine, log::appends),
             values,
             from.settings.valueCacheBytes(),
             host::connectionHeapBytes,
@@ -281,7 +282,7 @@ public final class Node {
               host.loop(),
               host.transport(),
               intact,
-              snapshots(host, empty),
+              snapshots(host, empty, () -> 0),
               result -> platform.resume(() -> repaired(host, damaged, result)));
       host.repairs(damaged, layer(host, restoration.requests(), empty, values(host)));
       restoration.start();
@@ -328,14 +329,15 @@ public final class Node {
       return new FileValueStore(files, host.worker(Job.LOAD), host.worker(Job.FETCH));
     }
 
-    private SnapshotStore snapshots(Platform.Host host, KvStateMachine reader) {
+    private SnapshotStore snapshots(
+        Platform.Host host, KvStateMachine reader, LongSupplier logWrites) {
       return platform
           .instrumentation()
           .snapshots(
               new FileSnapshotStore(
                   platform.directory().values(),
                   host.worker(Job.SNAPSHOT),
-                  WriteThrottle.of(host.loop()),
+                  WriteThrottle.of(host.loop(), logWrites),
                   new FileSnapshotStore.Readers(reader::reader, reader::checker),
                   contents.snapshots().stored(),
                   platform::warn));

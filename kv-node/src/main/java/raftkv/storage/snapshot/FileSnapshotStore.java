@@ -201,7 +201,7 @@ public final class FileSnapshotStore implements SnapshotStore {
             prune(KEPT);
           } catch (IOException | DamagedSnapshot e) {
             if (e instanceof IOException error && Shortages.of(error) != null) {
-              throttle.next(() -> load(file, loaded, failed));
+              throttle.retry(() -> load(file, loaded, failed));
             } else {
               failed.accept(
                   new StorageFailure(

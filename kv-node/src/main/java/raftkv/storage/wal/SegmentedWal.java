@@ -71,6 +71,9 @@ public final class SegmentedWal implements LogStore {
   private final WriteQueue queue = new WriteQueue();
   private final GroupCommit groupCommit;
 
+  /** Owned by the loop. */
+  private long appends;
+
   /** The newest prepared segment. */
   private long preparedThrough;
 
@@ -157,9 +160,15 @@ public final class SegmentedWal implements LogStore {
           entry.sizeBytes(),
           config.maxEntryBytes());
     }
+    appends++;
     if (queue.add(write)) {
       diskWorker.execute(this::drain);
     }
+  }
+
+  /** The number of calls of {@link #append} so far. Called on the loop. */
+  public long appends() {
+    return appends;
   }
 
   /**

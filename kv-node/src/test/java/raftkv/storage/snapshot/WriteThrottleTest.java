@@ -17,8 +17,10 @@ final class WriteThrottleTest {
   private static final long GAP = 15_625_000;
 
   private final LoopOfNumbers loop = new LoopOfNumbers();
-  private final WriteThrottle throttle = WriteThrottle.of(loop);
+  private final WriteThrottle throttle = WriteThrottle.of(loop, () -> this.logWrites);
   private final List<Long> begun = new ArrayList<>();
+  private long logWrites;
+  private boolean isLogBusy = true;
 
   /** A loop on which time only passes between tasks. */
   private static final class LoopOfNumbers implements EventLoop {
@@ -59,6 +61,7 @@ final class WriteThrottleTest {
   /** Runs that many steps, each of that duration, one after the other. */
   private void steps(int left, long tookNanos) {
     if (left > 0) {
+      logWrites += isLogBusy ? 1 : 0;
       throttle.next(
           () -> {
             begun.add(loop.now);
@@ -74,6 +77,31 @@ final class WriteThrottleTest {
     loop.run();
 
     assertThat(begun).containsExactly(0L, GAP, 2 * GAP, 3 * GAP, 4 * GAP);
+  }
+
+  @Test
+  void theLimitEndsWhenTheLogIsQuietAndReturnsWithItsNextWrite() {
+    isLogBusy = false;
+    logWrites++;
+    steps(20, MILLI);
+    loop.run();
+    logWrites++;
+    steps(2, MILLI);
+    loop.run();
+
+    long quiet = WriteThrottle.QUIET_NANOS;
+    long last = quiet + 3 * MILLI;
+    assertThat(begun.subList(15, 22))
+        .containsExactly(
+            quiet - GAP, quiet, quiet + MILLI, quiet + 2 * MILLI, last, last + GAP, last + 2 * GAP);
+  }
+
+  @Test
+  void aRetryWaitsAlsoWhenTheLogIsQuiet() {
+    throttle.retry(() -> begun.add(loop.now));
+    loop.run();
+
+    assertThat(begun).containsExactly(GAP);
   }
 
   /** There is no burst after slow steps. */
