@@ -62,7 +62,11 @@ final class SecurityOptions {
   }
 
   static List<KeyRange> auditPrefixes(Options options) {
-    return names("--audit-prefix", options.auditPrefixes).stream()
+    Set<String> prefixes = names("--audit-prefix", options.auditPrefixes);
+    if (prefixes.stream().anyMatch(prefix -> prefix.endsWith("*"))) {
+      throw new UsageException("--audit-prefix takes no wildcard: remove the *");
+    }
+    return prefixes.stream()
         .map(prefix -> KeyRange.prefix(Bytes.wrap(prefix.getBytes(StandardCharsets.UTF_8))))
         .toList();
   }

@@ -53,6 +53,9 @@ class OptionParserTest {
     assertThatThrownBy(() -> config(node + "--audit-prefix="))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--audit-prefix");
+    assertThatThrownBy(() -> config(node + "--audit-prefix a/,b/*"))
+        .isInstanceOf(UsageException.class)
+        .hasMessageContaining("no wildcard");
   }
 
   @Test
