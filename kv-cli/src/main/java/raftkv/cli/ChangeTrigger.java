@@ -59,7 +59,7 @@ final class ChangeTrigger {
         if (known != null && !continues(known, found)) {
           root.note(
               ("the nodes now belong to another cluster (" + found.by().clusterId() + "), which")
-                  + " is behind the old one or lacks the keys: restore a backup, or restart the watch");
+                  + " is behind the old one or lacks the keys: restart the watch to follow it");
           return ExitCode.REFUSED;
         }
         known = found;

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.InvisibleCharacters;
 import raftkv.cli.common.UsageError;
 
@@ -31,7 +30,6 @@ final class ForeignSyntax {
    * @throws UsageError if the line must not run
    */
   static void check(List<Word> words, boolean deletes) {
-    String doubt = null;
     for (int i = 0; i < words.size(); i++) {
       Word word = words.get(i);
       Word next = i + 1 < words.size() ? words.get(i + 1) : null;
@@ -43,27 +41,23 @@ final class ForeignSyntax {
         throw new UsageError(
             "'" + word.text() + "' does not separate commands: write one per line, or quote it");
       }
-      if (doubt == null && !word.hasQuotes()) {
-        doubt = doubtAbout(word, deletes && next != null && mayEndKeys(word, next));
+      if (!word.hasQuotes()) {
+        checkArgument(word, deletes && next != null && mayEndKeys(word, next));
       }
-    }
-    if (doubt != null) {
-      throw new UsageError(doubt);
     }
   }
 
-  private static @Nullable String doubtAbout(Word word, boolean mayEndKeys) {
+  private static void checkArgument(Word word, boolean mayEndKeys) {
     String quoted = "'" + word.text() + "'";
     String invisible = InvisibleCharacters.inKey(word.text());
     if (invisible != null) {
-      return quoted
-          + " has an invisible character, "
-          + invisible
-          + ": remove it, or quote the word";
+      throw new UsageError(
+          quoted + " has an invisible character, " + invisible + ": remove it, or quote the word");
     }
-    return mayEndKeys || looksLikeSyntax(word.text())
-        ? quoted + " is one literal argument here, not syntax: quote it if you mean that"
-        : null;
+    if (mayEndKeys || looksLikeSyntax(word.text())) {
+      throw new UsageError(
+          quoted + " is one literal argument here, not syntax: quote it if you mean that");
+    }
   }
 
   private static boolean startsCommand(Word word, Word next) {

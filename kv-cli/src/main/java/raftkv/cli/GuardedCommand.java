@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
+import raftkv.cli.common.LockKeys;
 import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
@@ -103,8 +104,7 @@ final class GuardedCommand {
     if (blocker.leaseId() == 0) {
       printer.note(
           waiting + ", which has no lease and never expires: delete it, or use another name");
-    } else if (root.terminal().isErrTerminal()
-        || !blocker.key().endsWith("/" + Long.toString(blocker.leaseId(), 16))) {
+    } else if (root.terminal().isErrTerminal() || !LockKeys.isLockKey(blocker)) {
       printer.note(waiting + " of lease " + blocker.leaseId());
     }
   }

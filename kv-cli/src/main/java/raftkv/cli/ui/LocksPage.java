@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Futures;
+import raftkv.cli.common.LockKeys;
 import raftkv.client.AsyncKv;
 import raftkv.client.Compare;
 import raftkv.client.KeyRange;
@@ -144,10 +145,9 @@ final class LocksPage {
     ListPage found = store.keys(span, LISTED_KEYS, Order.ASCENDING);
     Span left = span;
     for (KvEntry entry : found.entries()) {
-      String lease = Long.toHexString(entry.leaseId());
       left = left.after(Span.key(entry.key()));
-      if (entry.leaseId() != 0 && entry.key().endsWith("/" + lease)) {
-        String folder = entry.key().substring(0, entry.key().length() - lease.length());
+      if (LockKeys.isLockKey(entry)) {
+        String folder = entry.key().substring(0, entry.key().lastIndexOf('/') + 1);
         folders.add(folder);
         left = left.after(Span.prefix(folder));
       }
