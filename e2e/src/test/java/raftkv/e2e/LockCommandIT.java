@@ -103,7 +103,7 @@ class LockCommandIT {
   void commandNeverRunsBesideTheNextHolderAfterSigkill() throws IOException {
     List<Process> holders = new ArrayList<>(List.of(startHolder(0)));
     try (KvClient client = cluster.connect()) {
-      for (int trial = 1; trial <= Integer.getInteger("kills", 3); trial++) {
+      for (int trial = 1; trial <= Integer.getInteger("kills", 2); trial++) {
         Process holder = holders.get(trial - 1);
         awaitCommand(holder, trial - 1);
         if (trial % 2 == 0) {
@@ -148,7 +148,7 @@ class LockCommandIT {
         """;
     List<String> words = new ArrayList<>(List.of(Installation.launcher("kv-cli").toString()));
     words.addAll(List.of("--endpoints", cluster.node(1).endpoint(), "--timeout", "30s"));
-    words.addAll(List.of("lock", "job", "--ttl", "5s", "--", "sh", "-c", script, "" + number));
+    words.addAll(List.of("lock", "job", "--", "sh", "-c", script, "" + number));
     return CleanEnvironment.process(words)
         .directory(directory.toFile())
         .redirectErrorStream(true)

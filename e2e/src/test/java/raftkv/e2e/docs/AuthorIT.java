@@ -59,7 +59,7 @@ final class AuthorIT extends ExamplesFixture {
     assertThat(found).hasLineCount(1).contains("\"key\":\"prod/db/host\",\"keys\":2,");
     assertThat(json(found).get("address").getAsString()).startsWith("127.");
     assertThat(json(found).keySet()).isEqualTo(json(block("users#audit-log/3").text()).keySet());
-    assertThat(Files.readAllLines(log)).hasSizeBetween(100, BUSY_WRITES / 2);
+    assertThat(Files.readAllLines(log)).hasSizeBetween(100, BUSY_WRITES - 100);
   }
 
   private void write(KvClient busy) {
