@@ -52,6 +52,7 @@ class FirstAttemptsTest {
         "del --prefix shop/*|1|the prefix shop/ selects",
         "list shop/*|2|the prefix shop/ selects",
         "count shop/*|2|the prefix shop/ selects",
+        "count certs/*.example/|0|the prefix certs/ selects",
         "export shop/*|2|the prefix shop/ selects",
         "usage shop/*|2|the prefix shop/ selects",
         "history shop/|1|kv-cli history --prefix shop/",

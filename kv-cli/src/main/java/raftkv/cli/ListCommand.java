@@ -29,7 +29,7 @@ import raftkv.client.PageRequest;
     footer = {
       "",
       "Nothing is escaped, except control characters on a terminal; use 'export' for"
-          + " output that 'load' can read. If a newline in an entry reaches a file or pipe, the exit code is 2, except with -o json or -o raw. Default --timeout: 5s per page.",
+          + " output that 'load' can read. Default --timeout: 5s per page.",
     })
 final class ListCommand implements Subcommand {
   @ParentCommand private @Nullable RootCommand root;
@@ -55,7 +55,6 @@ final class ListCommand implements Subcommand {
 
   @Mixin private PrefixArgument selection = new PrefixArgument();
 
-  private boolean breaksLines;
   private boolean misleadsLoad;
 
   private PageRequest first(RootCommand shared) {
@@ -88,6 +87,7 @@ final class ListCommand implements Subcommand {
     int size = pageSize != 0 ? pageSize : (int) Math.min(limit, Pages.MAX_ENTRIES);
     Pages pages =
         Pages.ofOneState(shared, flags.mode(), first(shared).withSize(size).with(part), limit);
+    boolean isPlainText = !printer.isJson() && !shared.terminal().isOutTerminal();
     long left = limit;
     // Stops when the reader has closed the output.
     while (left > 0 && !shared.terminal().out().checkError()) {
@@ -95,39 +95,31 @@ final class ListCommand implements Subcommand {
       if (page == null) {
         break;
       }
-      for (KvEntry entry : page.entries()) {
-        if (left-- > 0) {
-          printer.listed(entry, !keysOnly);
-          inspect(
-              shared.escapesKeys() ? "" : entry.key(), keysOnly ? KvValue.of("") : entry.value());
+      for (KvEntry entry : page.entries().subList(0, (int) Math.min(left, page.entries().size()))) {
+        if (isPlainText) {
+          inspect(shared.escapesKeys() ? "" : entry.key(), entry.value());
         }
+        printer.listed(entry, !keysOnly);
+        left--;
       }
     }
     if (left == limit && limit > 0) {
       KeyHints.refusePattern(shared, selection.get(shared), flags.mode());
     }
-    boolean isPlainText = !printer.isJson() && !shared.terminal().isOutTerminal();
-    return isPlainText && !shared.terminal().out().checkError() ? verdict(printer) : ExitCode.DONE;
-  }
-
-  private void inspect(String rawKey, KvValue value) {
-    String text = value.toText();
-    String line = rawKey + '\t' + text;
-    breaksLines |= line.contains("\n") || rawKey.endsWith("\r") || text.endsWith("\r");
-    boolean isBinary = Keys.isBinary(rawKey) || value instanceof KvValue.Raw;
-    misleadsLoad |=
-        isBinary || line.contains("\\") || rawKey.contains(" ") || rawKey.contains("\t");
-  }
-
-  private int verdict(ResultPrinter printer) {
-    if (breaksLines && !printer.isRaw()) {
-      printer.note(
-          "an entry has a newline: use -o json or 'kv-cli export', or -o raw to accept that");
-      return ExitCode.USAGE;
-    }
-    if (!keysOnly && (breaksLines || misleadsLoad)) {
+    if (misleadsLoad && !keysOnly && !shared.terminal().out().checkError()) {
       printer.note("'kv-cli load' would misread this list, so use 'kv-cli export' for it");
     }
     return ExitCode.DONE;
+  }
+
+  /** A newline in a key is refused before a script can take its halves for other keys. */
+  private void inspect(String rawKey, KvValue value) {
+    if (rawKey.contains("\n")) {
+      throw new UsageError("the key '" + rawKey + "' has a newline: use --escape-keys or -o json");
+    }
+    String line = rawKey + '\t' + value.toText();
+    misleadsLoad |= line.contains("\n") || line.endsWith("\r") || line.contains("\\");
+    misleadsLoad |= rawKey.contains(" ") || rawKey.contains("\t");
+    misleadsLoad |= Keys.isBinary(rawKey) || value instanceof KvValue.Raw;
   }
 }

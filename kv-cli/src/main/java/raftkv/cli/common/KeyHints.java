@@ -36,13 +36,17 @@ public final class KeyHints {
 
   /**
    * Refuses a prefix that was meant as a pattern, for a command that would succeed with an empty
-   * result. With --escape-keys, the user has said that each byte is meant.
+   * result. An asterisk before the end gets only a hint, because {@code certs/*.example.com/} is a
+   * prefix that may well be empty. With --escape-keys, the user has said that each byte is meant.
    */
   public static void refusePattern(RootCommand root, String prefix, ReadMode mode) {
     if (prefix.contains("*")
         && !root.escapesKeys()
         && root.client().count(prefix, mode).count() == 0) {
-      throw new UsageError(noWildcard(root, prefix) + ". For a literal *, add --escape-keys");
+      if (prefix.endsWith("*")) {
+        throw new UsageError(noWildcard(root, prefix) + ". For a literal *, add --escape-keys");
+      }
+      aboutPrefix(root, prefix);
     }
   }
 

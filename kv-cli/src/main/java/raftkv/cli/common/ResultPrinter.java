@@ -33,10 +33,6 @@ public final class ResultPrinter {
     return format == Format.JSON;
   }
 
-  public boolean isRaw() {
-    return format == Format.RAW;
-  }
-
   /** Prints a sentence as one line in text and raw format, or an object in JSON. */
   public void print(String sentence, Json json) {
     printVerbatim(Escapes.visible(sentence), json);

@@ -210,15 +210,27 @@ class ExportTest {
 
     Call list = fixture.call("list");
 
-    assertThat(list.code()).isEqualTo(ExitCode.USAGE);
-    assertThat(fixture.call("list", "-o", "raw").code()).isZero();
-    assertThat(fixture.call("list", "--keys").code()).isZero();
-    assertThat(fixture.call("list", "l").code()).isZero();
+    assertThat(list.code()).isZero();
     assertThat(list.out()).isEqualTo("k\ttwo\nlines\nl\tC:\\temp\n");
-    assertThat(list.err()).contains("has a newline", "kv-cli export");
+    assertThat(fixture.call("list", "k").err()).contains("would misread this list");
+    assertThat(fixture.call("list", "--keys").err()).isEmpty();
     assertThat(fixture.call("list", "l").err()).contains("would misread this list");
     assertThat(fixture.call("list", "-o", "json").err()).isEmpty();
     assertThat(fixture.call("list", "x").err()).isEmpty();
     assertThat(fixture.call("list", "--limit", "0").err()).isEmpty();
+  }
+
+  @Test
+  void listNeverPassesHalfAKeyForAKey() {
+    fixture.call("put", "tmp/a", "1");
+    fixture.call("put", "tmp/b\norders", "2");
+
+    Call keys = fixture.call("list", "--keys");
+
+    assertThat(keys.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(keys.out()).isEqualTo("tmp/a\n");
+    assertThat(keys.err()).contains("'tmp/b\\norders' has a newline");
+    assertThat(fixture.call("list", "--keys", "--escape-keys").out()).hasLineCount(2);
+    assertThat(fixture.call("list", "-o", "json").out()).hasLineCount(2);
   }
 }
