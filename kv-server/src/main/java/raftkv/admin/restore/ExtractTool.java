@@ -160,7 +160,14 @@ public final class ExtractTool {
 
   private void write(KvEntry entry, byte[] value) {
     boolean isText = entry.valueKind() == ValueKind.TEXT;
-    println(ExportFormat.key(entry.keyArray()) + '\t' + ExportFormat.value(value, isText));
+    StringBuilder line = new StringBuilder();
+    String key = ExportFormat.key(entry.keyArray());
+    // kv-cli would refuse the line as a comment.
+    if (key.startsWith("#") || key.startsWith(";") || key.startsWith("//")) {
+      ExportFormat.appendByte(line, (byte) key.charAt(0));
+      key = key.substring(1);
+    }
+    println(line + key + '\t' + ExportFormat.value(value, isText));
     written++;
   }
 

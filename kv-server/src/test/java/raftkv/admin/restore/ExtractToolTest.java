@@ -57,6 +57,17 @@ final class ExtractToolTest extends ArchiveFixture {
   }
 
   @Test
+  void noKeyLooksLikeAComment() throws IOException {
+    for (String key : List.of("#a", "//a", "/a", ";a")) {
+      old.put(key, "v");
+    }
+    Path backup = old.backUpTo(temporary.resolve("backup"));
+
+    assertThat(ToolRun.of("extract", backup, "--prefix=").expect(CLEAN).out().lines())
+        .containsSequence("\\x23a\tv", "\\x2f/a\tv", "/a\tv", "\\x3ba\tv");
+  }
+
+  @Test
   void aFailedRunLacksTheLastLine() throws IOException {
     old.archiveBase(archive);
     old.put("a", LARGE);
