@@ -47,6 +47,10 @@ enum OtherFormat {
       // A space needs its escape only in a key, and at the ends of a value.
       "(?=[^ \\t]*+ )([^ \\\\]|\\\\[^tnr])*+( (\\\\s)?)?+"
           + "([^\\\\\"]|\\\\[\\\\x]|\"([^\\\\\"]|\\\\x)*+(\"|$))*+(?!(\\\\s)?$)"),
+  /** As list prints it. A JSON string has no real tab or line end that an export would escape. */
+  JSON_ESCAPE(
+      "JSON with escapes of its own: use --raw",
+      "[^ \\t]++\\t[{\\[]([^\"]|\"([^\"\\\\]|\\\\[^tnr])*+\")*+\"([^\"\\\\]|\\\\[^tnr])*+\\\\"),
 
   NO_PROPERTY(
       "a format other than properties: write KEY=VALUE, and start a comment with #",
@@ -72,8 +76,10 @@ enum OtherFormat {
       "a value with a trailing comment: move it to a line of its own, or write \\#",
       "(\\\\.|[^=:\\\\])*+[=:]\\s*+.*\\s#\\s");
 
-  /** Of a longer line, the patterns that backtrack see only so many characters at either end. */
+  /** Of a longer value, the patterns that backtrack see only so many characters at either end. */
   private static final int CHECKED_LENGTH = 1_000;
+
+  private static final String NO_RAW_ESCAPES = " (escapes require 'load' without --raw)";
 
   private static final Pattern PLAIN_BEGINNING =
       Pattern.compile("(?!export |set )/?\\w[\\w./:@-]*+(?<!:)[ \\t][\\w{\\[/]");
@@ -92,7 +98,7 @@ enum OtherFormat {
     return switch (this) {
       case COMMENT, COLUMNS, BLANK_END, OLD_LINE_ENDS, TAB_IN_VALUE -> style != Style.PROPERTIES;
       case JSON, ASSIGNMENT, YAML, CSV, QUOTES -> style != Style.PROPERTIES && !isDeclared;
-      case WINDOWS_PATH, BACKSLASH -> style == Style.ESCAPED && !isDeclared;
+      case WINDOWS_PATH, BACKSLASH, JSON_ESCAPE -> style == Style.ESCAPED && !isDeclared;
       case NO_PROPERTY, SECTION, PROPERTY_BACKSLASH, PROPERTY_PATH, PROPERTY_BLANK_END ->
           style == Style.PROPERTIES;
       case NO_SEPARATOR, QUOTED_PROPERTY, PROPERTY_COMMENT ->
@@ -102,7 +108,8 @@ enum OtherFormat {
 
   private boolean needsWholeLine() {
     return switch (this) {
-      case OLD_LINE_ENDS, TAB_IN_VALUE, BACKSLASH, PROPERTY_BACKSLASH, NO_SEPARATOR -> true;
+      case OLD_LINE_ENDS, TAB_IN_VALUE, BACKSLASH, JSON_ESCAPE -> true;
+      case PROPERTY_BACKSLASH, NO_SEPARATOR -> true;
       default -> false;
     };
   }
@@ -141,15 +148,16 @@ enum OtherFormat {
     // A line without a tab after its key was added to the export by hand.
     boolean isTrusted = isDeclared && (style == Style.PROPERTIES || line.startsWith("\t", end));
     String ends =
-        line.length() > 2 * CHECKED_LENGTH
-            ? line.substring(0, CHECKED_LENGTH)
+        line.length() > end + 2 * CHECKED_LENGTH
+            ? line.substring(0, end + CHECKED_LENGTH)
                 + "..."
                 + line.substring(line.length() - CHECKED_LENGTH)
             : line;
     for (OtherFormat format : values()) {
       if (format.concerns(style, isTrusted)
           && format.pattern.matcher(format.needsWholeLine() ? line : ends).lookingAt()) {
-        return "it looks like " + format.description;
+        boolean needsEscapes = style == Style.RAW && format.description.contains("\\");
+        return "it looks like " + format.description + (needsEscapes ? NO_RAW_ESCAPES : "");
       }
     }
     return null;

@@ -53,6 +53,8 @@ class ExportTest {
     entries.put("\u3000", KvValue.of("\u00ad"));
     entries.put("bytes", KvValue.of(allBytes));
     entries.put("bytes that are text", KvValue.of("a\tb ".getBytes(StandardCharsets.UTF_8)));
+    entries.put("\001".repeat(300), KvValue.of("x".repeat(2_000) + "  indented"));
+    entries.put("nearly JSON", KvValue.of("{\"a\": \"two\nlines\"}"));
     entries.put("no bytes", KvValue.of(new byte[0]));
     entries.put("no text", KvValue.of(""));
     entries.put("text", KvValue.of(allCharacters.toString()));

@@ -54,6 +54,23 @@ class OtherFormatTest {
         .contains("literal backslash");
   }
 
+  @Test
+  void escapesOfAJsonStringAreNotTakenForThoseOfAnExport() {
+    String listed = "k\t{\"a\": \"x\", \"b\": \"two\\nlines\"}";
+    String exported = "k\t{\\n\\t\"a\": \"two\\\\nlines\"\\n}";
+
+    assertThat(OtherFormat.doubtAbout(listed, Style.ESCAPED, false)).contains("use --raw");
+    assertThat(OtherFormat.doubtAbout(listed, Style.RAW, false)).isNull();
+    assertThat(OtherFormat.doubtAbout(listed, Style.ESCAPED, true)).isNull();
+    assertThat(OtherFormat.doubtAbout(exported, Style.ESCAPED, false)).isNull();
+  }
+
+  @Test
+  void adviceToEscapeSaysThatRawLinesHaveNoEscapes() {
+    assertThat(OtherFormat.doubtAbout("k v ", Style.RAW, false)).contains("\\s", "without --raw");
+    assertThat(OtherFormat.doubtAbout("k v ", Style.ESCAPED, false)).doesNotContain("--raw");
+  }
+
   private static String word(Random random) {
     StringBuilder word = new StringBuilder();
     for (int parts = 1 + random.nextInt(4); parts > 0; parts--) {
