@@ -100,14 +100,13 @@ final class Merge {
   private void checkSpelling(Source file) {
     List<String> own = file.keys().map(Merge::name).toList();
     for (String name : own) {
-      String other = names.contains(name) ? null : namesByProperty.get(property(name));
+      // To Spring Boot, l[0] replaces a whole list. To Helm, it is one name.
+      boolean overrides = names.contains(name) && !name.endsWith("[0]");
+      String other = overrides ? null : namesByProperty.get(property(name));
       if (other != null) {
         throw file.mistake(
-            "'"
-                + name
-                + "' would not override '"
-                + other
-                + "' of an earlier file: spell and nest them alike");
+            ("'" + name + "' would not override '" + other.replace("[0]", ""))
+                + "' of an earlier file: spell and nest them alike, and write a list as a list");
       }
     }
     names.addAll(own);

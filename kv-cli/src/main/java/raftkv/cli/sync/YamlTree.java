@@ -89,10 +89,10 @@ final class YamlTree {
       Mark start = invalid.getContextMark();
       String context =
           start == null ? "" : " " + invalid.getContext() + " from line " + (start.getLine() + 1);
-      String problem = invalid.getProblem().replaceFirst("(?<=tag handle).*", "");
+      String problem = invalid.getProblem().replaceFirst("(?s)((?<=handle)|, but found:).*", "");
       throw invalid(source, invalid.getProblemMark().getLine(), problem + context);
     } catch (YAMLException | NumberFormatException invalid) {
-      throw invalid(source, reader.in.getLine(), String.valueOf(invalid.getMessage()));
+      throw invalid(source, reader.in.getLine(), "a character or escape cannot be decoded");
     }
   }
 

@@ -138,6 +138,7 @@ class SourcesTest {
         "a.yaml|a: *secret",
         "a.yaml|a: !secret",
         "a.yaml|a: !secret!x",
+        "a.yaml|a: \"\\Usecret12\"",
         "a.json|{\"a\": secret}"
       })
   void passwordWithoutItsQuotesIsRefusedAndNotShown(String name, String text) {
@@ -228,6 +229,7 @@ class SourcesTest {
         "a.l: [{x: 1}]|a: {l: [{y: 1}]}|'a/l' would not override 'a.l'",
         "maxSize: 1|max-size: 2|would not override",
         "l: [a, b]|l[0]: x|would not override",
+        "{'l[0]': a, 'l[1]': b}|l[0]: x|'l[0]' would not override 'l'",
         "l: [a, b]|l.0: x|would not override",
         "a: 1|~~|blank",
         "a: 1|# b: 2|blank",
