@@ -117,6 +117,18 @@ class SyncTest {
     assertThat(stored(cluster, "copy/")).containsOnlyKeys("a");
   }
 
+  @Test
+  void aPermanentKeyThatIsLeasedInTheExportStopsTheWholeSync() {
+    run("put stage/a new", "");
+    run("put stage/b new --ttl 1h", "");
+
+    Call sync = call("sync app/ --yes --from -", run("export stage/", "").out());
+
+    assertThat(sync.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(sync.out()).contains("skip\tapp/b", "a lease on one side only");
+    assertThat(stored()).isEqualTo(BEFORE);
+  }
+
   @ParameterizedTest
   @CsvSource({"x", "y"})
   void aLeasedKeyOfTheSourceStopsTheWholeSync(String value) {

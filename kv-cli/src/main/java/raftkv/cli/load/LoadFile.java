@@ -160,7 +160,7 @@ public final class LoadFile implements AutoCloseable {
     return new Lines(Files.newInputStream(path), name, style, limits, keyPrefix);
   }
 
-  private static MessageDigest sha256() {
+  public static MessageDigest sha256() {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {

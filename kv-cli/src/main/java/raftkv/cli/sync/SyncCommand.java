@@ -137,7 +137,7 @@ public final class SyncCommand implements Subcommand {
         return OptionalInt.of(refuseSize(plan, steps));
       }
       steps.describe("source");
-      if (flags.isDryRun() || plan.writes() == 0 || plan.blockedKey() != null) {
+      if (flags.isDryRun() || plan.writes() == 0 || plan.skipsPermanentKey()) {
         return OptionalInt.of(endUnwritten(plan, steps));
       }
       return flags.isConfirmed()
@@ -181,9 +181,9 @@ public final class SyncCommand implements Subcommand {
             ? steps.end("the prefix equals the source", ExitCode.DONE)
             : steps.end("the prefix differs from the source", ExitCode.NOT_MET);
       }
-      return flags.isDryRun() || plan.blockedKey() == null
+      return flags.isDryRun() || !plan.skipsPermanentKey()
           ? steps.endUnwritten()
-          : steps.end("nothing was synced", ExitCode.NOT_MET);
+          : steps.end("nothing was synced: a key has a lease on one side only", ExitCode.NOT_MET);
     }
 
     private int writeIfUnchanged(RevertPlan confirmed) throws IOException {

@@ -161,7 +161,7 @@ public final class PlanRun {
 
   /** Ends a dry run or an empty plan. */
   public int endUnwritten() {
-    boolean isEmpty = plan.writes() == 0 && plan.blockedKey() == null;
+    boolean isEmpty = plan.writes() == 0 && !plan.skipsPermanentKey();
     return end(
         isEmpty ? "nothing to " + verb.command : "dry run: nothing was changed", ExitCode.DONE);
   }

@@ -13,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
@@ -22,6 +21,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.ClusterLimits;
 import raftkv.cli.common.LockKeys;
+import raftkv.cli.load.LoadFile;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvClient;
@@ -300,14 +300,10 @@ public final class RevertPlan implements AutoCloseable {
   }
 
   private byte[] digest() {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      forEachRequired(
-          change -> digest.update(Keys.toBytes(change.key() + '\0' + change.modIndex() + '\0')));
-      return digest.digest();
-    } catch (NoSuchAlgorithmException everyJdkHasIt) {
-      throw new IllegalStateException(everyJdkHasIt);
-    }
+    MessageDigest digest = LoadFile.sha256();
+    forEachRequired(
+        change -> digest.update(Keys.toBytes(change.key() + '\0' + change.modIndex() + '\0')));
+    return digest.digest();
   }
 
   private static @Nullable KvValue readValue(DataInputStream in) throws IOException {
@@ -329,7 +325,7 @@ public final class RevertPlan implements AutoCloseable {
   }
 
   /** The first key of the target that a lease keeps from being written, or null. */
-  public @Nullable String blockedKey() {
+  @Nullable String blockedKey() {
     return blockedKey;
   }
 
