@@ -39,11 +39,11 @@ class OneStateTest {
     CLI.close();
   }
 
-  /** A page has at most 1 MiB. */
+  /** A page has at most 1 MiB, and kv-cli reads one page ahead. */
   @BeforeEach
-  void storeTwoPages() {
+  void storeThreePages() {
     cluster.client().deleteRange(KeyRange.all());
-    IntStream.range(0, 4).forEach(i -> cluster.client().put("app/m" + i, "v".repeat(400_000)));
+    IntStream.range(0, 6).forEach(i -> cluster.client().put("app/m" + i, "v".repeat(400_000)));
     cluster.client().put("app/z", "renamed");
   }
 
@@ -51,7 +51,7 @@ class OneStateTest {
   @ValueSource(
       strings = {
         "list app/",
-        "list app/ --limit 5",
+        "list app/ --limit 7",
         "list app/ --consistency stale",
         "export app/"
       })
