@@ -95,6 +95,9 @@ final class ExamplesIT extends ExamplesFixture {
     shell.run(block("kv-cli#transactions"));
     assertThat(valueOf("order 17")).isEqualTo("paid");
 
+    assertThat(shell.run(block("kv-cli#loops"))).contains("task/1", "task/3", "\"queued\"");
+    assertThat(valueOf("task/3")).isEqualTo("queued");
+
     List<Block> locks = block("kv-cli#locks-and-elections").with("NAME", "job").alternatives(3);
     assertThat(shell.run(locks.get(0).with("COMMAND", "echo locked"))).isEqualTo("locked\n");
     shell.export("HOSTNAME", "worker-7");
