@@ -279,8 +279,7 @@ def on_warm_clusters(session: Session) -> None:
     for number in range(session.rounds) if session.chosen(rows) else ():
         with contextlib.ExitStack() as undo:
             trials = [undo.enter_context(new_trial(session, it)) for it in rotated(session.systems, number)]
-            for trial in trials:
-                trial.warm_up()
+            each(trials, Trial.warm_up)
             for trial in trials:
                 trial.record("C, calls per second", trial.measure_capacity())
             share_capacity(trials)

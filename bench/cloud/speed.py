@@ -17,7 +17,10 @@ SLOW_FSYNC = GP3._replace(latency_ms=10)
 
 
 def warm_up(cluster: Cluster) -> None:
-    """Lets the JIT compiler do the most urgent part of its work."""
+    """Lets the JIT compiler do the most urgent part of its work.
+
+    Warm up all clusters at once: one that has then to wait for another stays a fifth slower in small puts.
+    """
     seconds = 3 if cluster.system.is_etcd else 35
     together(
         *[partial(node.load, "put", seconds, in_flight=16) for node in cluster.founders],
@@ -35,8 +38,7 @@ def succeeded(result: Result) -> Result:
 def warm(session: Session) -> None:
     """One put at a time, and 256 puts or gets in flight, on the leader."""
     with session.clusters() as clusters:
-        for cluster in clusters:
-            warm_up(cluster)
+        each(clusters, warm_up)
         for cluster in [*session.in_turns(clusters)] * 2:
             leader, cpu = cluster.leader(), cluster.cpu_seconds()
             puts = succeeded(leader.load("put", 2))
@@ -50,8 +52,7 @@ def warm(session: Session) -> None:
 def follower(session: Session) -> None:
     """What two of three clients see, across zones, across regions, and on slow disks."""
     with session.clusters() as clusters:
-        for cluster in clusters:
-            warm_up(cluster)
+        each(clusters, warm_up)
         for round_trip in ZONES_MS, 70:
             for cluster in session.in_turns(clusters):
                 cluster.set_network(round_trip)
@@ -85,8 +86,7 @@ def zones(session: Session) -> None:
         return [succeeded(result) for result in each(cluster.founders, load)]
 
     with session.clusters(tls=True) as clusters:
-        for cluster in clusters:
-            warm_up(cluster)
+        each(clusters, warm_up)
         for volume, speed in ("gp3", GP3), ("small volume", SMALL):
             for cluster in session.in_turns(clusters):
                 cluster.set_speed(speed)
