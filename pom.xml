@@ -50,7 +50,6 @@
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <spring-security.version>7.2.0</spring-security.version>
     <picocli.version>4.7.7</picocli.version>
-    <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <gson.version>2.14.0</gson.version>
     <!-- Of kv-server and kv-cli. It is not managed, so that Spring Boot's modules keep Boot's version. -->
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -181,11 +180,6 @@
         <groupId>io.github.java-diff-utils</groupId>
         <artifactId>java-diff-utils</artifactId>
         <version>${java-diff-utils.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.hdrhistogram</groupId>
-        <artifactId>HdrHistogram</artifactId>
-        <version>${hdrhistogram.version}</version>
       </dependency>
       <dependency>
         <groupId>io.grpc</groupId>

@@ -11,7 +11,7 @@
 set -euo pipefail
 
 home=$(cd "$(dirname "$(readlink -f "$0")")/.." && pwd)
-. "$home/bench/systems.sh"
+peers_home=$home/bench/target/peers
 
 usage() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"; }
 
@@ -19,6 +19,9 @@ die() {
   echo "peers.sh: $*" >&2
   exit 1
 }
+
+# binary PROGRAM VARIABLE: prints what the variable names, or else where the program is unpacked.
+binary() { echo "${!2:-$peers_home/etcd/usr/bin/$1}"; }
 
 # Sets apt_options. On Debian they point apt at lists of our own, of all of Debian's suites and not of the
 # machine's alone, whose settings stay as they are. Elsewhere there are none: what apt offers is taken.
@@ -39,7 +42,7 @@ find_suites() {
 # get_etcd PROGRAM PACKAGE VARIABLE: unpacks a program of etcd, unless VARIABLE names one.
 get_etcd() {
   local version
-  if [ -n "$("$1_binary")" ]; then return; fi
+  if [ -n "${!3:-}" ] || [ -x "$(binary "$1" "$3")" ]; then return; fi
   command -v apt-get >/dev/null && command -v dpkg-deb >/dev/null ||
     die "no $1: name one by $3 (here is no apt-get and dpkg-deb to get it with)"
   find_suites
@@ -84,8 +87,8 @@ build_go_client() (
 
 version_of() {
   case $1 in
-    etcd) "$(etcd_binary)" --version | sed -n 's/^etcd Version: //p' ;;
-    etcdctl) "$(etcdctl_binary)" version | sed -n 's/^etcdctl version: //p' ;;
+    etcd) "$(binary etcd ETCD_BIN)" --version | sed -n 's/^etcd Version: //p' ;;
+    etcdctl) "$(binary etcdctl ETCDCTL_BIN)" version | sed -n 's/^etcdctl version: //p' ;;
     go-client) "$peers_home/go-client" version ;;
   esac
 }

@@ -24,11 +24,12 @@ All other lines are reports, "MILLIS NAME WHAT DETAIL". MILLIS is only for the l
 import contextlib
 import itertools
 import os
+import queue
 import subprocess
 import threading
 import time
 from collections import defaultdict
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
@@ -131,7 +132,7 @@ class Driver:
         self.process = process
         self.reports = reports
         self.log = log
-        self.done = threading.Semaphore(0)
+        self.responses: queue.Queue[bool] = queue.Queue()
         threading.Thread(target=self._read, daemon=True).start()
 
     def _read(self) -> None:
@@ -139,25 +140,29 @@ class Driver:
         with self.log.open("a", buffering=1) as log, contextlib.suppress(ValueError):  # the pipe was closed
             for line in self.process.stdout:
                 if line == "done\n":
-                    self.done.release()
+                    self.responses.put(True)
                     continue
                 _, name, what, detail = line.rstrip("\n").split(" ", 3)
                 if reports := self.reports.get(name):
                     reports.of[what].append((time.monotonic(), detail))
                     log.write(line)
+        self.responses.put(False)
 
     def ask(self, *words: object) -> None:
         print(*words, file=self.process.stdin, flush=True)
-        if not self.done.acquire(timeout=60):
-            raise RuntimeError(f"no response to {words}; see the logs beside {self.log}")
+        with contextlib.suppress(queue.Empty):
+            if self.responses.get(timeout=60):
+                return
+        raise RuntimeError(f"the client ended or hung in {words}; see the logs beside {self.log}")
 
 
-def java_command(main: str, *options: str) -> list[object]:
-    """Runs a class of raftkv.bench.clients."""
+def java_command(main: str, *options: str, first: Sequence[Path] = ()) -> list[object]:
+    """Runs a class of raftkv.bench.clients. The jars in `first` override this tree's libraries."""
     target = SOURCE_TREE / "bench/target"
     java = Path(os.environ["JAVA_HOME"], "bin/java") if "JAVA_HOME" in os.environ else "java"
     jvm = ["-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", *options]
-    return [java, *jvm, "-cp", f"{target}/classes:{target}/lib/*", f"raftkv.bench.clients.{main}"]
+    classes = ":".join(map(str, [*first, target / "classes", target / "lib/*"]))
+    return [java, *jvm, "-cp", classes, f"raftkv.bench.clients.{main}"]
 
 
 def start_driver(

@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import re
+import shutil
 import signal
 import ssl
 import subprocess
@@ -22,7 +23,10 @@ T = TypeVar("T")
 R = TypeVar("R")
 SOURCE_TREE = Path(__file__).resolve().parents[2]
 ZONES_MS = 1.5
+# The default since etcd 3.6.
+ETCD_SNAPSHOT_COUNT = 10_000
 KEY = {"key": "eA=="}
+cluster_numbers = itertools.count(1)
 
 
 def together(*jobs: Callable[[], R]) -> list[R]:
@@ -43,13 +47,13 @@ def debian_program(name: str) -> Path:
     return binary
 
 
-def seconds_until(condition: Callable[[], object], patience: float) -> float:
+def seconds_until(condition: Callable[[], object], patience: float, pause: float = 0.05) -> float:
     """Returns infinity if the condition does not hold in time."""
     begin = time.monotonic()
     while time.monotonic() - begin < patience:
         if condition():
             return time.monotonic() - begin
-        time.sleep(0.05)
+        time.sleep(pause)
     return float("inf")
 
 
@@ -107,6 +111,16 @@ class Node:
     def _file(self, suffix: str) -> Path:
         return self.cluster.logs / f"{self.cluster.name}-{self.id}.{suffix}"
 
+    def log(self, start: int = 0) -> str:
+        """Has one character for each byte, so the length of an earlier result can be the start."""
+        with self._file("log").open("rb") as file:
+            file.seek(start)
+            return file.read().decode("ascii", "replace")
+
+    def has_aot_cache(self) -> bool:
+        assert self.process
+        return ".aot" in Path(f"/proc/{self.process.pid}/maps").read_text()
+
     def pauses(self) -> list[tuple[str, float]]:
         """The cause and the milliseconds of each GC pause since the node's start."""
         lines = "" if self.system.is_etcd else self._file("gc").read_text()
@@ -119,12 +133,18 @@ class Node:
 
     def peak_mib(self) -> float:
         """The most resident memory since the node's start, or 0 if it has ended."""
+        return self._mib("VmHWM")
+
+    def anonymous_mib(self) -> float:
+        return self._mib("RssAnon")
+
+    def _mib(self, field: str) -> float:
         status = Path(f"/proc/{self.process.pid}/status").read_text() if self.process and self.is_running() else ""
-        return sum(int(kib) / 1024 for kib in re.findall(r"VmHWM:\s+(\d+)", status))
+        return sum(int(kib) / 1024 for kib in re.findall(rf"{field}:\s+(\d+)", status))
 
     def _raftkv_command(self) -> list[str]:
         founders = self.cluster.founders
-        words = f"--id {self.id} --port 2379 --listen 0.0.0.0 --advertise {self.host.address}:2379"
+        words = f"--id {self.id} --port 2379 --listen {self.host.listen} --advertise {self.host.address}:2379"
         if self in founders:
             words += " --peers " + ",".join(f"{node.id}={node.host.address}:2379" for node in founders)
         else:
@@ -138,9 +158,8 @@ class Node:
         scheme = "https" if self.cluster.certificates else "http"
         members = self.cluster.nodes[: max(len(self.cluster.founders), self.id)]
         own_url = f"{scheme}://{self.host.address}"
-        # The snapshot count is the default since etcd 3.6.
         words = (
-            f"--name n{self.id} --snapshot-count 10000 --listen-client-urls {scheme}://0.0.0.0:2379"
+            f"--name n{self.id} --snapshot-count {ETCD_SNAPSHOT_COUNT} --listen-client-urls {scheme}://{self.host.listen}:2379"
             f" --advertise-client-urls {own_url}:2379 --listen-peer-urls {own_url}:2380"
             f" --initial-advertise-peer-urls {own_url}:2380 --initial-cluster "
         ) + ",".join(f"n{node.id}={scheme}://{node.host.address}:2380" for node in members)
@@ -167,7 +186,7 @@ class Node:
         def call() -> str:
             self.host.adopt_thread()
             failures = contextlib.suppress(OSError, http.client.HTTPException)
-            with failures, contextlib.closing(self.cluster.local_connection(timeout)) as connection:
+            with failures, contextlib.closing(self.cluster.local_connection(self.host, timeout)) as connection:
                 connection.request(method, path, body, {"Content-Type": "application/json"})
                 response = connection.getresponse()
                 if response.status == 200:
@@ -189,7 +208,7 @@ class Node:
         return float(seconds) * 1000
 
     def run_cli(self, *words: str) -> None:
-        self.host.run(self.system.path / "bin/kv-cli", "--endpoints=localhost:2379", *words)
+        self.host.run(self.system.path / "bin/kv-cli", f"--endpoints={self.host.local}:2379", *words)
 
     def status(self) -> dict[str, Any]:
         return self.post("/v3/maintenance/status", {})
@@ -225,11 +244,14 @@ class Node:
             count = 1
         arguments = [operation, f"k{size}", keys, size, 1000 if rate else in_flight, rate, seconds, count]
         tls = [self.cluster.certificates / "client-load"] if self.cluster.certificates else []
-        return Result(**json.loads(self.host.run(self.cluster.work / "load", "127.0.0.1", *arguments, *tls)))
+        return Result(**json.loads(self.host.run(self.cluster.work / "load", self.host.local, *arguments, *tls)))
 
 
 class Cluster:
-    """Founders on gp3 volumes in three zones, and spare hosts for nodes that join. `undo` removes it all."""
+    """Founders on gp3 volumes in three zones, and spare hosts for nodes that join. `undo` removes it all.
+
+    A cluster that is not simulated is on loopback, and has its data beside the logs.
+    """
 
     def __init__(
         self,
@@ -242,19 +264,27 @@ class Cluster:
         spare: int,
         mtu: int,
         tls: bool,
+        is_simulated: bool,
     ) -> None:
         self.system = system
         self.work = work
         self.logs = logs
         self.environment: dict[str, str] = {}
-        self.wire = Device(undo, "unshare", "-n", work / "wire", size + spare)
-        self.name = f"{system.label}-{self.wire.process.pid}"
-        self.nodes = [Node(self, Host(undo, work, self.wire, number + 1, mtu)) for number in range(size + spare)]
+        subnet = next(cluster_numbers)
+        self.name = f"{system.label}-{subnet}"
+        hosts = [Host(undo, work if is_simulated else logs, subnet, number + 1) for number in range(size + spare)]
+        self.nodes = [Node(self, host) for host in hosts]
         self.founders = self.nodes[:size]
+        if is_simulated:
+            self.wire = Device(undo, "unshare", "-n", work / "wire", len(hosts))
+            for host in hosts:
+                host.simulate(undo, work, self.wire, mtu)
+            self.set_speed(GP3)
+            self.set_network(ZONES_MS)
+        else:
+            undo.callback(each, [host.home for host in hosts], shutil.rmtree)
         self.certificates = self._issue_certificates() if tls else None
         undo.callback(each, self.nodes, Node.stop)
-        self.set_speed(GP3)
-        self.set_network(ZONES_MS)
 
     def _issue_certificates(self) -> Path:
         directory = self.work / f"{self.name}-certificates"
@@ -263,9 +293,9 @@ class Cluster:
         run(SOURCE_TREE / "bin/kv-server", "cert", "client", "--dir", directory, "load")
         return directory
 
-    def local_connection(self, timeout: float) -> http.client.HTTPConnection:
+    def local_connection(self, host: Host, timeout: float) -> http.client.HTTPConnection:
         if not self.certificates:
-            return http.client.HTTPConnection("127.0.0.1", 2379, timeout)
+            return http.client.HTTPConnection(host.local, 2379, timeout)
         files = self.certificates / "client-load"
         context = ssl.create_default_context(cafile=files / "ca.crt")
         context.load_cert_chain(files / "tls.crt", files / "tls.key")

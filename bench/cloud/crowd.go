@@ -4,7 +4,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log"
 	"math/rand"
 	"net/http"
 	"runtime/debug"
@@ -205,6 +204,6 @@ func obeyCrowd(words []string) {
 			report("crowd", "calls", fmt.Sprint(second, counts.offered[second].Load(), counts.served[second].Load()))
 		}
 	default:
-		log.Fatal("no such command: ", words[0])
+		obeyFeatures(words)
 	}
 }

@@ -44,6 +44,7 @@ def isolated() -> Generator[Path]:
     if libc.unshare(NEW_MOUNTS | NEW_NETWORK) != 0:
         raise SystemExit("needs root")
     run("mount", "--make-rprivate", "/")
+    run("ip", "link", "set", "lo", "up")
     with tempfile.TemporaryDirectory(prefix="cloud") as work:
         for program, libraries in ("disk", []), ("wire", []), ("load", ["-lssl", "-lcrypto"]):
             source = Path(__file__).with_name(f"{program}.c")
@@ -94,17 +95,25 @@ class Device:
 
 
 class Host:
-    def __init__(self, undo: contextlib.ExitStack, work: Path, wire: Device, number: int, mtu: int) -> None:
+    """An address on this process's loopback, and a directory under `work`, until `simulate` replaces both."""
+
+    def __init__(self, undo: contextlib.ExitStack, work: Path, subnet: int, number: int) -> None:
         self.number = number
-        self.address = f"10.77.0.{number}"
+        # Other hosts reach a node at `address`, and its own host at `local`.
+        self.address = self.local = self.listen = f"127.{subnet >> 8}.{subnet & 255}.{number}"
         self.home = Path(tempfile.mkdtemp(prefix=work.name, dir=work))
         self.volume = self.home / "volume"
-        self.network = self.home / "network"
-        self._connect(undo, wire, mtu)
-        self.disk = self._attach_volume(undo, work)
+        self.volume.mkdir()
+        self.network = Path(f"/proc/{os.getpid()}/ns/net")
         self._cgroups: set[Path] = set()
         # Entered now, so that the cgroups are removed after the cluster has stopped its nodes.
         self._undo_cgroups = undo.enter_context(contextlib.ExitStack())
+
+    def simulate(self, undo: contextlib.ExitStack, work: Path, wire: Device, mtu: int) -> None:
+        self.address, self.local, self.listen = f"10.77.0.{self.number}", "127.0.0.1", "0.0.0.0"
+        self.network = self.home / "network"
+        self._connect(undo, wire, mtu)
+        self.disk = self._attach_volume(undo, work)
 
     def _connect(self, undo: contextlib.ExitStack, wire: Device, mtu: int) -> None:
         device = f"w{self.number}"
@@ -138,7 +147,6 @@ class Host:
         ):
             Path(f"/sys/block/{loop}/queue/{setting}").write_text(str(value))
         run("mkfs.ext4", "-q", "-N", 8192, "-E", "nodiscard,assume_storage_prezeroed=1", f"/dev/{loop}")
-        self.volume.mkdir()
         run("mount", f"/dev/{loop}", self.volume)
         undo.callback(run, "umount", self.volume)
         undo.callback(disk.ask, "set", *UNLIMITED)

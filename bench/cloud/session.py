@@ -27,20 +27,38 @@ class Session:
 
     @contextlib.contextmanager
     def cluster(
-        self, system: System, *, size: int = 3, spare: int = 0, mtu: int = 9001, tls: bool = False
+        self,
+        system: System,
+        *,
+        size: int = 3,
+        spare: int = 0,
+        mtu: int = 9001,
+        tls: bool = False,
+        is_simulated: bool = True,
     ) -> Generator[Cluster]:
         """Yields a cluster whose nodes have not started."""
         with contextlib.ExitStack() as undo:
-            yield Cluster(undo, system, self.work, self.logs, size=size, spare=spare, mtu=mtu, tls=tls)
+            yield Cluster(
+                undo, system, self.work, self.logs, size=size, spare=spare, mtu=mtu, tls=tls, is_simulated=is_simulated
+            )
 
     @contextlib.contextmanager
     def clusters(
-        self, *options: str, size: int = 3, spare: int = 0, mtu: int = 9001, tls: bool = False
+        self,
+        *options: str,
+        size: int = 3,
+        spare: int = 0,
+        mtu: int = 9001,
+        tls: bool = False,
+        is_simulated: bool = True,
     ) -> Generator[list[Cluster]]:
         """Yields a running cluster of each system."""
         with contextlib.ExitStack() as undo:
             clusters = [
-                undo.enter_context(self.cluster(it, size=size, spare=spare, mtu=mtu, tls=tls)) for it in self.systems
+                undo.enter_context(
+                    self.cluster(it, size=size, spare=spare, mtu=mtu, tls=tls, is_simulated=is_simulated)
+                )
+                for it in self.systems
             ]
             each(clusters, lambda cluster: cluster.start(*options))
             yield clusters

@@ -18,6 +18,7 @@ from session import Session
 # The timeouts of raft-kv with its default settings (ADR 43).
 HEARTBEAT_MS, TIMEOUT_MS, LONGEST_TIMEOUT_MS = 50, 300, 3000
 LATENESS_FACTOR = 8
+ELECTED = "elected leader for term|became leader at term"
 
 
 def is_calm(cluster: Cluster) -> bool:
@@ -39,7 +40,7 @@ def settle(cluster: Cluster) -> None:
 def elections(cluster: Cluster) -> int:
     """Counts those that were won so far. Terms would also count split votes, so one election can take several."""
     logs = (log.read_text(errors="replace") for log in cluster.logs.glob(f"{cluster.name}-*.log"))
-    won = sum(len(re.findall("elected leader for term|became leader at term", log)) for log in logs)
+    won = sum(len(re.findall(ELECTED, log)) for log in logs)
     if not won:
         raise RuntimeError(f"the logs of {cluster.name} do not even show its first election")
     return won

@@ -164,6 +164,12 @@ check_installation() {
 # Runs kv-cli with all endpoints.
 cli() { "$home/bin/kv-cli" "$@"; }
 
+# fill_keys COUNT BYTES: writes the same keys each time, with random bytes, to the single node of KV_ENDPOINTS.
+fill_keys() {
+  [ -r "$home/bench/target/bench.jar" ] || (cd "$home" && mvn -B -q -Dmaven.test.skip -pl bench -am package)
+  "${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp "$home/bench/target/bench.jar" raftkv.bench.pressure.Fill "$KV_ENDPOINTS" "$@"
+}
+
 # at ID COMMAND...: runs kv-cli with the endpoint of one node.
 at() {
   local id=$1

@@ -1,5 +1,5 @@
-# Sourced by cluster.sh and bench/systems.sh, not run. Starts the nodes and etcd members of all demonstrations and
-# benchmarks. Expects the variables home (the source tree), work (a directory), nodes and ports, and perhaps
+# Sourced by cluster.sh, not run. Starts the nodes and etcd members of all demonstrations.
+# Expects the variables home (the source tree), work (a directory), nodes and ports, and perhaps
 # second_ports for --client-port.
 #
 # Nodes are numbered from 1. With cluster_size=3, nodes 4 to 6 are a second cluster, in which their ids are 1 to 3.

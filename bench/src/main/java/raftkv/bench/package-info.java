@@ -1,6 +1,5 @@
 /**
- * The clients behind the cases of {@code bench/run}. This package measures write latency, and
- * starts a cluster on this machine.
+ * The clients behind the cases of {@code bench/run}. This package starts a cluster on this machine.
  */
 @NullMarked
 package raftkv.bench;

@@ -39,7 +39,7 @@ final class JetcdStore implements Store {
     client = builder.build();
   }
 
-  private static ByteSequence bytes(String text) {
+  static ByteSequence bytes(String text) {
     return ByteSequence.from(text, UTF_8);
   }
 

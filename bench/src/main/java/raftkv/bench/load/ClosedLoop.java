@@ -4,11 +4,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps a fixed number of operations in flight: each answer starts the next operation. Latency is
- * measured from sending to answer. A closed loop slows down together with its target, so its tail
- * latency does not predict that of a fixed rate.
- */
+/** Keeps a fixed number of operations in flight: each answer starts the next operation. */
 public final class ClosedLoop {
   /** Starts operations. Thread-safe. */
   public interface Source {
@@ -40,7 +36,7 @@ public final class ClosedLoop {
       throws InterruptedException {
     ClosedLoop loop = new ClosedLoop(source, inFlight, limit);
     for (int lane = 0; lane < inFlight; lane++) {
-      loop.sendNext(System.nanoTime());
+      loop.sendNext();
     }
     loop.lanes.await();
     return loop.recorder.result(System.nanoTime());
@@ -51,29 +47,22 @@ public final class ClosedLoop {
    * ends within {@code begin}, this loop sends the next one. A recursive call would overflow the
    * stack if the target refused everything.
    */
-  private void sendNext(long now) {
-    long sent = now;
-    while (!limit.isReached(begun.getAndIncrement(), sent - start)) {
-      Sending sending = new Sending(sent);
+  private void sendNext() {
+    while (!limit.isReached(begun.getAndIncrement(), System.nanoTime() - start)) {
+      Sending sending = new Sending();
       source.begin(sending);
       if (!sending.endedAtOnce()) {
         return;
       }
-      sent = System.nanoTime();
     }
     lanes.countDown();
   }
 
   /** One operation. Only the sending thread uses the mutable fields. */
   private final class Sending implements Ending {
-    private final long sent;
     private final Thread sender = Thread.currentThread();
     private boolean isSent;
     private boolean ended;
-
-    Sending(long sent) {
-      this.sent = sent;
-    }
 
     boolean endedAtOnce() {
       isSent = true;
@@ -82,12 +71,11 @@ public final class ClosedLoop {
 
     @Override
     public void ended(@Nullable Failure failure) {
-      long now = System.nanoTime();
-      recorder.ended(sent, now, failure);
+      recorder.ended(failure);
       if (Thread.currentThread() == sender && !isSent) {
         ended = true;
       } else {
-        sendNext(now);
+        sendNext();
       }
     }
   }

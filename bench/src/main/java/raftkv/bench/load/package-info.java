@@ -1,5 +1,5 @@
 /**
- * A closed loop of operations, and the record of their latencies and failures. Nothing here knows
+ * A closed loop of operations, and the record of their successes and failures. Nothing here knows
  * what the operations do.
  */
 @NullMarked

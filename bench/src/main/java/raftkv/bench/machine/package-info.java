@@ -1,7 +1,4 @@
-/**
- * Measures processor time, memory and written bytes, mostly from {@code /proc}. It also starts
- * servers and manages their data directories. It does not depend on loads.
- */
+/** Starts servers and manages their data directories. It does not depend on loads. */
 @NullMarked
 package raftkv.bench.machine;
 

@@ -1,4 +1,4 @@
-/** Percentiles, and tables in Markdown. Nothing here measures. */
+/** Percentiles. Nothing here measures. */
 @NullMarked
 package raftkv.bench.report;
 
