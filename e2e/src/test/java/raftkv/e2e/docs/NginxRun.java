@@ -63,7 +63,9 @@ final class NginxRun extends ExamplesFixture {
         startThree(new Block("a node", "kv-server --id 1 --port 9001 --peers 9001,9002,9003"));
     awaitNewestLevel();
     Job follower = startNginxAndRecipe();
-    CompletableFuture<Long> reads = CompletableFuture.supplyAsync(this::readFilesUntilOver);
+    // Process.onExit needs the common pool, which may have only one thread.
+    CompletableFuture<Long> reads =
+        CompletableFuture.supplyAsync(this::readFilesUntilOver, task -> new Thread(task).start());
     try {
       for (int number = 1; number <= DEPLOYS; number++) {
         Job sync = deploy(number);
