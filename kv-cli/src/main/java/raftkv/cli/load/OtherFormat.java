@@ -129,7 +129,8 @@ enum OtherFormat {
   static boolean isPlain(String line) {
     char last = line.isEmpty() ? ' ' : line.charAt(line.length() - 1);
     int end = endOfKey(line, Style.RAW);
-    boolean allowsEscapes = line.startsWith("\t", end) && !line.startsWith(":", end + 2);
+    boolean isJson = line.startsWith("{", end + 1) || line.startsWith("[", end + 1);
+    boolean allowsEscapes = line.startsWith("\t", end) && !line.startsWith(":", end + 2) && !isJson;
     return last > ' '
         && last < 0x7f
         && PLAIN_BEGINNING.matcher(line).lookingAt()

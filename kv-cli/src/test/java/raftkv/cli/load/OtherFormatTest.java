@@ -14,7 +14,8 @@ class OtherFormatTest {
   private static final List<String> ODD =
       List.of(
           "export", "set", " ", "\t", "\r", "\\", "\\t", "\\\\", "=", ",", ";", "#", "//", "\"",
-          "'", "{", "[", "]", "@", "---", "é", "\u00a0", "\u200b", "\033[0m", "\001", "\177");
+          "'", "{", "[", "]", "{\"", "@", "---", "é", "\u00a0", "\u200b", "\033[0m", "\001",
+          "\177");
 
   @Test
   void quickTestPassesOnlyLinesThatEveryRuleAccepts() {
