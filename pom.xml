@@ -10,6 +10,7 @@
 
   <modules>
     <module>proto</module>
+    <module>kv-shared</module>
     <module>kv-s3</module>
     <module>raft</module>
     <module>kv-node</module>
@@ -209,6 +210,11 @@
       <dependency>
         <groupId>raftkv</groupId>
         <artifactId>proto</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>raftkv</groupId>
+        <artifactId>kv-shared</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -19,6 +19,10 @@
       <artifactId>kv-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>raftkv</groupId>
+      <artifactId>kv-shared</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>

@@ -13,7 +13,7 @@
     <!-- The program that loads this module has these. -->
     <dependency>
       <groupId>raftkv</groupId>
-      <artifactId>proto</artifactId>
+      <artifactId>kv-shared</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>

@@ -28,6 +28,10 @@
       <artifactId>proto</artifactId>
     </dependency>
     <dependency>
+      <groupId>raftkv</groupId>
+      <artifactId>kv-shared</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>

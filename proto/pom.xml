@@ -7,7 +7,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>proto</artifactId>
-  <description>The messages and services, generated from the proto files here, and how nodes are addressed</description>
+  <description>The messages and services, generated from the proto files here, and what every client needs to connect: addresses and PEM files</description>
 
   <properties>
     <!-- Generated code carries the comments of the proto files, which are not Javadoc. -->

@@ -96,7 +96,7 @@ class PlantedArchiveBugsTest {
             + " Contents found = list(directory, local);",
         "invariant:"),
     ORDERS_BACKUPS_BY_THE_CLIENTS_CLOCK(
-        "proto/src/main/java/raftkv/bucket/SingleBackup.java",
+        "kv-shared/src/main/java/raftkv/bucket/SingleBackup.java",
         "Comparator.comparingLong(SingleBackup::index)",
         "Comparator.comparing(SingleBackup::name)",
         "copy: lost kv-backup"),

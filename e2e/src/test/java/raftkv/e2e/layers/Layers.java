@@ -178,16 +178,7 @@ final class Layers {
     return classes()
         .that(DescribedPredicate.describe("are in the module proto", Layers::isInProto))
         .should()
-        .resideInAnyPackage(
-            "raftkv.proto..",
-            "raftkv.address",
-            "raftkv.archive",
-            "raftkv.bucket",
-            "raftkv.export",
-            "raftkv.html",
-            "raftkv.os",
-            "raftkv.pem",
-            "raftkv.units")
+        .resideInAnyPackage("raftkv.proto..", "raftkv.address", "raftkv.pem")
         .allowEmptyShould(true);
   }
 

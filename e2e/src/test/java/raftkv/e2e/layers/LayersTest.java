@@ -61,6 +61,7 @@ final class LayersTest {
         "raftkv.client.session",
         "raftkv.cli",
         "raftkv.address",
+        "raftkv.archive",
         "raftkv.simulation",
         "raftkv.simulation.node",
         "raftkv.simulation.history",
