@@ -7,7 +7,7 @@
     <version>${revision}</version>
   </parent>
   <artifactId>e2e</artifactId>
-  <description>Tests only, last: layers over all modules, real processes, the commands of the README</description>
+  <description>Tests only, last: layers over all modules, whole nodes, real processes, the commands of the README</description>
 
   <properties>
     <test.forks.default>2</test.forks.default>
@@ -144,6 +144,20 @@
       <dependencies>
         <dependency>
           <groupId>raftkv</groupId>
+          <artifactId>kv-node</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>raftkv</groupId>
+          <artifactId>kv-server</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>raftkv</groupId>
           <artifactId>kv-client</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>
@@ -185,6 +199,14 @@
                 </configuration>
               </execution>
             </executions>
+          </plugin>
+          <!-- These tests have their nodes inside the fork, and many of them wait. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <forkCount>3</forkCount>
+            </configuration>
           </plugin>
           <!-- Failsafe adds to the summary of its second execution, which would keep the failures of earlier runs. -->
           <plugin>

@@ -104,7 +104,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
       </plugin>
-      <!-- The tests with whole nodes are in kv-testing, and use these certificates and tables. -->
+      <!-- The tests with whole nodes are in e2e, and use these certificates and tables. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

@@ -9,10 +9,6 @@
   <artifactId>kv-testing</artifactId>
   <description>A real cluster inside a test's JVM, with a JUnit extension</description>
 
-  <properties>
-    <test.forks.default>2</test.forks.default>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>raftkv</groupId>
@@ -77,32 +73,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <profiles>
-    <profile>
-      <!-- With -Dmaven.test.skip there are no such jars. -->
-      <id>tests</id>
-      <activation>
-        <property>
-          <name>!maven.test.skip</name>
-        </property>
-      </activation>
-      <dependencies>
-        <dependency>
-          <groupId>raftkv</groupId>
-          <artifactId>kv-node</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>raftkv</groupId>
-          <artifactId>kv-server</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-      </dependencies>
-    </profile>
-  </profiles>
 </project>

@@ -142,7 +142,11 @@ final class KvClusterTest {
   /** Throws an exception on the loop of node 1, and waits until the node has stopped. */
   static RuntimeException breakNode(KvCluster cluster) {
     RuntimeException bug = new IllegalStateException("planted");
-    Internals.requests(cluster, 1)
+    cluster
+        .running()
+        .get(1)
+        .embedded()
+        .requests()
         .status(
             status -> {
               throw bug;
