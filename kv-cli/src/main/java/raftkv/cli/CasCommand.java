@@ -80,7 +80,7 @@ final class CasCommand implements Subcommand {
     KvValue wanted = shared.terminal().value(value);
     try {
       CompareAndSetResult result = store(shared.client(), wanted);
-      return print(new ResultPrinter(shared), result);
+      return print(shared.printer(), result);
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("cas '" + key + "'", failure);
       return ForgottenResult.exitCode(failure, code);

@@ -10,7 +10,6 @@ import raftkv.cli.common.Json;
 import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.ReadFlags;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.client.CountResult;
@@ -39,7 +38,7 @@ final class CountCommand implements Subcommand {
             .withKey("prefix", prefix)
             .with("count", result.count())
             .with("node", result.by().nodeId());
-    new ResultPrinter(shared).print(Long.toString(result.count()), json);
+    shared.printer().print(Long.toString(result.count()), json);
     return ExitCode.DONE;
   }
 }

@@ -91,7 +91,7 @@ final class DelCommand implements Subcommand {
     if (keys.size() > 1 && (ifIndex != null || flags.hasId())) {
       throw new UsageError("--if-index, --client-id and --seq require a single key");
     }
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     OptionalLong condition = ifIndex == null ? OptionalLong.empty() : OptionalLong.of(ifIndex);
     BulkRequests deletes = new BulkRequests(BulkRequests.LARGE_RESPONSES);
     for (String key : keys) {
@@ -107,7 +107,7 @@ final class DelCommand implements Subcommand {
 
   private int deletePrefix(RootCommand shared, String begin, WriteOptions options)
       throws IOException {
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     KeyRange range = KeyRange.prefix(begin);
     if (!yes && begin.isEmpty()) {
       // In a script, this is usually a variable that is not set.

@@ -61,14 +61,13 @@ final class ElectCommand implements Subcommand {
     OptionalInt code = new GuardedCommand(shared, command, flags).run(turn, Holding::of);
     if (code.isEmpty()) {
       Json json = new Json().withKey("name", name).with("elected", false);
-      new ResultPrinter(shared)
-          .printBlocked("another candidate leads '" + name + "'", json, turn.blocker());
+      shared.printer().printBlocked("another candidate leads '" + name + "'", json, turn.blocker());
     }
     return code.orElse(ExitCode.NOT_MET);
   }
 
   private int printLeader(RootCommand shared) {
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     KvEntry leader = shared.client().leaderOf(name);
     if (leader == null) {
       Json json = new Json().withKey("name", name).with("found", false);

@@ -42,7 +42,7 @@ final class ForgetClientIdsCommand implements Subcommand {
   @Override
   public Integer call() throws IOException {
     RootCommand shared = Objects.requireNonNull(root);
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     if (!yes && shared.terminal().needsConfirmation() && !shared.terminal().confirm(QUESTION)) {
       printer.note("nothing was forgotten");
       return ExitCode.NOT_MET;

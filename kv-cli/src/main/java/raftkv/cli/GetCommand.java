@@ -52,11 +52,11 @@ final class GetCommand implements Subcommand {
             return () -> print(shared, key, get);
           });
     }
-    return gets.end(new ResultPrinter(shared));
+    return gets.end(shared.printer());
   }
 
   private static int print(RootCommand shared, String key, CompletableFuture<GetResult> get) {
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     try {
       GetResult result = Futures.on(get);
       KvEntry entry = result.entry();

@@ -100,7 +100,7 @@ final class GuardedCommand {
   /** Waiting for another holder is normal, and reported only on a terminal. */
   private void reportBlocker(KvEntry blocker) {
     String waiting = "waiting for key '" + blocker.key() + "'";
-    ResultPrinter printer = new ResultPrinter(root);
+    ResultPrinter printer = root.printer();
     if (blocker.leaseId() == 0) {
       printer.note(
           waiting + ", which has no lease and never expires: delete it, or use another name");
@@ -159,7 +159,7 @@ final class GuardedCommand {
   private void reportLoss(Holding lock, DelayedExit exit, String consequence) {
     if (!exit.requested().isDone()) {
       String why = lock.isGone() ? "its key or lease is gone" : "its lease was not renewed in time";
-      new ResultPrinter(root).note("lost the lock (" + why + "): " + consequence);
+      root.printer().note("lost the lock (" + why + "): " + consequence);
     }
   }
 

@@ -95,7 +95,7 @@ final class LeaseCommand implements Subcommand {
       throw new UsageError("missing " + (action == Action.GRANT ? "TIME" : "ID"));
     }
     LeaseCalls leases = shared.client().leases();
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     try {
       switch (action) {
         case GRANT -> print(printer, Futures.on(leases.grant(DurationText.parse(word))));
@@ -172,7 +172,7 @@ final class LeaseCommand implements Subcommand {
   /** Renews the lease until its end. A failure counts only once the lease may have ended. */
   private void keepAlive(RootCommand shared, LeaseCalls leases, long id)
       throws InterruptedException {
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     long aliveUntilNanos = System.nanoTime();
     while (true) {
       long sentNanos = System.nanoTime();

@@ -11,7 +11,6 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.client.ClusterCalls;
@@ -110,7 +109,7 @@ final class LimitsCommand implements Subcommand {
     }
     GetLimitsResponse response = Futures.on(cluster.limits());
     LimitsReport report = new LimitsReport(response.getLimits(), response.getUsage());
-    new ResultPrinter(shared).printVerbatim(report.text(), report.json());
+    shared.printer().printVerbatim(report.text(), report.json());
     return ExitCode.DONE;
   }
 

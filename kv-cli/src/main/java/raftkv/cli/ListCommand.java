@@ -80,13 +80,14 @@ final class ListCommand implements Subcommand {
       throw new UsageError("--limit " + limit + " is negative");
     }
     RootCommand shared = Objects.requireNonNull(root);
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     PageRequest.Part part = keysOnly ? PageRequest.Part.KEYS : PageRequest.Part.ENTRIES;
     // A page size given by the user is sent unchanged, so that the user sees a refusal by the
     // server.
     int size = pageSize != 0 ? pageSize : (int) Math.min(limit, Pages.MAX_ENTRIES);
     Pages pages =
-        Pages.ofOneState(shared, flags.mode(), first(shared).withSize(size).with(part), limit);
+        Pages.ofOneState(
+            shared.pageSource(), flags.mode(), first(shared).withSize(size).with(part), limit);
     boolean isPlainText = !printer.isJson() && !shared.terminal().isOutTerminal();
     long left = limit;
     // Stops when the reader has closed the output.

@@ -10,7 +10,6 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.client.KvValue;
@@ -59,7 +58,8 @@ final class LockCommand implements Subcommand {
     OptionalInt code = new GuardedCommand(shared, command, flags).run(turn, Holding::of);
     if (code.isEmpty()) {
       Json json = new Json().withKey("name", name).with("locked", false);
-      new ResultPrinter(shared)
+      shared
+          .printer()
           .printBlocked("'" + name + "' is held by another client", json, turn.blocker());
     }
     return code.orElse(ExitCode.NOT_MET);

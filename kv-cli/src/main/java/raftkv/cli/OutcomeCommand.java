@@ -72,7 +72,7 @@ final class OutcomeCommand implements Subcommand {
     }
     Json json = new Json().with("outcome", result.fate().name()).with("index", result.index());
     held.ifPresent(succeeded -> json.with("succeeded", succeeded));
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     printer.print(sentence(result, held), json);
     if (result.fate() == FateResult.Fate.EXPIRED && sessionStart == 0) {
       printer.note("if the write had a --session-start, pass the same one");

@@ -80,7 +80,7 @@ final class PrefixDeletion {
   private @Nullable String endOfStep() {
     PageRequest first =
         PageRequest.of(prefix).with(PageRequest.Part.KEYS).withSize(Pages.MAX_ENTRIES);
-    Pages pages = Pages.eachCurrent(root, first);
+    Pages pages = Pages.eachCurrent(root.pageSource(), first);
     String lastKey = null;
     for (int i = 0; i < PAGES_A_STEP; i++) {
       ListPage page = pages.next();

@@ -182,7 +182,7 @@ final class PutCommand implements Subcommand {
    * code.
    */
   private int putAll(RootCommand shared, Map<String, KvValue> values, WriteOptions options) {
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     AtomicInteger stored = new AtomicInteger();
     AtomicInteger unknown = new AtomicInteger();
     BulkRequests writes = new BulkRequests(BulkRequests.SMALL_RESPONSES);
@@ -233,7 +233,7 @@ final class PutCommand implements Subcommand {
   private int end(RootCommand shared, String key, Supplier<PutResult> put) {
     try {
       PutResult result = put.get();
-      print(new ResultPrinter(shared), key, result);
+      print(shared.printer(), key, result);
       return ExitCode.DONE;
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("put '" + key + "'", failure);

@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Terminal;
@@ -66,7 +65,7 @@ final class ShellCommand implements Subcommand {
   private static int run(RootCommand shared, ShellInput input, String text) throws IOException {
     ShellLine line;
     Consumer<String> warnings =
-        doubt -> new ResultPrinter(shared).note("warning: " + input.aboutLine(doubt));
+        doubt -> shared.printer().note("warning: " + input.aboutLine(doubt));
     try {
       line = new ShellLine(Word.all(text));
       if (line.isTxnClause()) {
@@ -77,13 +76,13 @@ final class ShellCommand implements Subcommand {
       // Nobody can tell where this command ends: a quoted value may continue on the next lines.
       int code =
           report(shared, new UsageError(input.aboutLine(String.valueOf(syntax.getMessage()))));
-      input.discard(new ResultPrinter(shared));
+      input.discard(shared.printer());
       return code;
     }
     ShellBlock stdin = new ShellBlock(input, line, warnings);
     int code = line.words().isEmpty() ? ExitCode.DONE : execute(shared, stdin, line);
     if (stdin.mayContinueAfter(code)) {
-      input.discard(new ResultPrinter(shared));
+      input.discard(shared.printer());
     }
     return code;
   }
@@ -97,7 +96,7 @@ final class ShellCommand implements Subcommand {
   }
 
   private static int report(RootCommand shared, UsageError mistake) {
-    new ResultPrinter(shared).note(String.valueOf(mistake.getMessage()));
+    shared.printer().note(String.valueOf(mistake.getMessage()));
     return ExitCode.USAGE;
   }
 }

@@ -8,7 +8,6 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
@@ -33,7 +32,8 @@ final class TransferCommand implements Subcommand {
   public Integer call() {
     RootCommand shared = Objects.requireNonNull(root);
     TransferLeadershipResponse answer = Futures.on(shared.cluster().transferLeadership(target));
-    new ResultPrinter(shared)
+    shared
+        .printer()
         .print(
             "node " + answer.getLeaderId() + " leads now",
             new Json().with("leader_id", answer.getLeaderId()));

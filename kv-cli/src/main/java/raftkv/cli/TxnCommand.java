@@ -77,7 +77,7 @@ final class TxnCommand implements Subcommand {
       throw new UsageError("the transaction deletes every key: add --yes if you mean that");
     }
     try {
-      return print(new ResultPrinter(shared), txn, shared.client().txn(txn, flags.options()));
+      return print(shared.printer(), txn, shared.client().txn(txn, flags.options()));
     } catch (KvException failure) {
       int code = new FailureReporter(shared).report("txn", failure);
       return ForgottenResult.exitCode(failure, code);

@@ -16,7 +16,6 @@ import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.RemainingTime;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
@@ -142,7 +141,8 @@ final class UpgradeCommand implements Subcommand {
     }
     String verdict = view.leaderElsewhere() == 0 ? "held back: " : "may be held back: ";
     String end = held.isEmpty() ? "nothing holds the newest format back" : verdict + held;
-    new ResultPrinter(shared)
+    shared
+        .printer()
         .printVerbatim(
             table + "\n" + Escapes.visible(end),
             new Json().with("nodes", nodes).with("held_back", held));

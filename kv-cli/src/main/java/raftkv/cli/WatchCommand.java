@@ -91,7 +91,7 @@ final class WatchCommand implements Subcommand {
   }
 
   private int followEvents(RootCommand shared, KeyRange keys) throws InterruptedException {
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     long left = limit;
     try (Watch watch = shared.client().watch(keys, WatchOptions.from(fromIndex))) {
       // Stops when the reader has closed the output.

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import raftkv.cli.common.AccessAdvice;
+import raftkv.cli.common.ClusterView;
 import raftkv.cli.common.Futures;
 import raftkv.client.ClusterCalls;
 import raftkv.client.Keys;
@@ -181,7 +181,7 @@ public final class ClusterActivity {
 
   /** Throws a failure that is due to the user or the certificate, not to one node. */
   public static void throwIfDenial(KvException failure) {
-    AccessAdvice.throwIfDenial(failure);
+    ClusterView.throwIfDenial(failure);
     if (failure.reason().equals(KvException.NOT_PERMITTED)) {
       throw failure;
     }

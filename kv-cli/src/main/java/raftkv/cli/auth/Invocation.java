@@ -6,7 +6,6 @@ import java.util.concurrent.CompletableFuture;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
 import raftkv.client.AuthCalls;
@@ -63,7 +62,7 @@ record Invocation(RootCommand context, String command, String action, List<Strin
   }
 
   int print(List<String> lines, Json json) {
-    if (new ResultPrinter(context).isJson()) {
+    if (context.printer().isJson()) {
       context.print("", json);
     } else {
       lines.forEach(line -> context.print(line, json));

@@ -25,7 +25,6 @@ import raftkv.cli.common.AtExit;
 import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FileError;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
@@ -150,7 +149,8 @@ public final class BackupCommand implements Subcommand {
       try {
         copy.putBackup(target, transfer.clusterId(), now, kept, shared);
       } catch (IOException failed) {
-        new ResultPrinter(shared)
+        shared
+            .printer()
             .note("backup: " + target + " is saved, but not copied: " + FileError.describe(failed));
         return ExitCode.UNAVAILABLE;
       }
@@ -251,15 +251,15 @@ public final class BackupCommand implements Subcommand {
     try {
       new ProcessBuilder("systemd-notify", "--ready").inheritIO().start();
     } catch (IOException failed) {
-      new ResultPrinter(shared)
+      shared
+          .printer()
           .note(
               "backup: cannot tell systemd that the archiver has started: " + failed.getMessage());
     }
   }
 
   private int notWritten(RootCommand shared, IOException cause) {
-    new ResultPrinter(shared)
-        .note("backup: not written to " + path + ": " + FileError.describe(cause));
+    shared.printer().note("backup: not written to " + path + ": " + FileError.describe(cause));
     return ExitCode.UNAVAILABLE;
   }
 

@@ -17,7 +17,6 @@ import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.Progress;
 import raftkv.cli.common.RemainingTime;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
@@ -112,7 +111,7 @@ final class BackupTransfer {
   }
 
   private void report(BackupResponse first, long bytes, long keys) {
-    new ResultPrinter(root)
+    root.printer()
         .print(
             target
                 + " has the state at index "

@@ -1,23 +1,12 @@
 package raftkv.cli.common;
 
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.KvException;
 import raftkv.client.TlsProblem;
 
 /** The user's next step after a failure of TLS, a login, or a change of users and roles. */
 public final class AccessAdvice {
-  private static final Set<String> DENIALS =
-      Set.of(KvException.UNAUTHENTICATED, KvException.AUTH_FAILED, KvException.PERMISSION_DENIED);
-
   private AccessAdvice() {}
-
-  /** Ends a command for all nodes if the failure is due to who the caller is, not to one node. */
-  public static void throwIfDenial(KvException failure) {
-    if (DENIALS.contains(failure.reason())) {
-      throw failure;
-    }
-  }
 
   /** Returns null for other failures. */
   public static @Nullable String of(KvException failure) {

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
@@ -30,6 +31,9 @@ public record ClusterView(
     List<String> endpoints, List<@Nullable StatusResponse> statuses, List<KvException> failures) {
   private static final long FRESH_MILLIS = 1_000;
 
+  private static final Set<String> DENIALS =
+      Set.of(KvException.UNAUTHENTICATED, KvException.AUTH_FAILED, KvException.PERMISSION_DENIED);
+
   /**
    * Requests the status of all nodes. A node that does not answer within the timeout has none.
    *
@@ -51,9 +55,16 @@ public record ClusterView(
       }
     }
     if (failures.size() == statuses.size()) {
-      failures.forEach(AccessAdvice::throwIfDenial);
+      failures.forEach(ClusterView::throwIfDenial);
     }
     return new ClusterView(cluster.endpoints(), statuses, failures);
+  }
+
+  /** Ends a command for all nodes if the failure is due to who the caller is, not to one node. */
+  public static void throwIfDenial(KvException failure) {
+    if (DENIALS.contains(failure.reason())) {
+      throw failure;
+    }
   }
 
   /**

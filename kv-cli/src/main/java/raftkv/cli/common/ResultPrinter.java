@@ -21,12 +21,12 @@ public final class ResultPrinter {
 
   private final boolean escapesKeys;
 
-  public ResultPrinter(RootCommand root) {
-    this.format = root.format();
-    this.out = root.terminal().out();
-    this.terminal = root.terminal();
-    this.watched = root.terminal().isOutTerminal();
-    this.escapesKeys = root.escapesKeys();
+  public ResultPrinter(Terminal terminal, Format format, boolean escapesKeys) {
+    this.format = format;
+    this.out = terminal.out();
+    this.terminal = terminal;
+    this.watched = terminal.isOutTerminal();
+    this.escapesKeys = escapesKeys;
   }
 
   public boolean isJson() {

@@ -303,11 +303,6 @@ public final class RootCommand implements Callable<Integer> {
     return Collections.max(List.of(usual, timeout == null ? usual : timeout.dividedBy(4)));
   }
 
-  /** Whether a timeout was given. */
-  boolean hasTimeout() {
-    return timeout != null;
-  }
-
   private static @Nullable Duration timeoutOf(String variable) {
     try {
       return variable.isEmpty() ? null : new DurationText.Timeout().convert(variable);
@@ -326,6 +321,18 @@ public final class RootCommand implements Callable<Integer> {
       client = connect(chosenEndpoints(), defaultTimeout, style, discover);
     }
     return client;
+  }
+
+  /**
+   * Returns the source of one list's pages. A --timeout applies to all of them together, from now
+   * on; the default timeout applies to each.
+   */
+  public Pages.Source pageSource() {
+    RemainingTime time = new RemainingTime(timeoutOr(DEFAULT_TIMEOUT));
+    return (page, mode) -> {
+      Duration limit = timeout == null ? DEFAULT_TIMEOUT : time.rest();
+      return client().async().list(page, mode, limit);
+    };
   }
 
   /**
@@ -377,9 +384,13 @@ public final class RootCommand implements Callable<Integer> {
     }
   }
 
+  public ResultPrinter printer() {
+    return new ResultPrinter(terminal, format(), escapeKeys);
+  }
+
   /** Prints the result on stdout, in the chosen format. An empty text prints no line. */
   public void print(String text, Json json) {
-    ResultPrinter printer = new ResultPrinter(this);
+    ResultPrinter printer = printer();
     if (printer.isJson() || !text.isEmpty()) {
       printer.print(text, json);
     }
@@ -405,7 +416,7 @@ public final class RootCommand implements Callable<Integer> {
 
   /** Prints progress or a warning on stderr. */
   public void note(String sentence) {
-    new ResultPrinter(this).note(sentence);
+    printer().note(sentence);
   }
 
   private static ClientConfig configOf(List<String> endpoints) {

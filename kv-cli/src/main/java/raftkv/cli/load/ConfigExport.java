@@ -90,7 +90,7 @@ final class ConfigExport {
    */
   private boolean read(ReadMode mode, Consumer<KvEntry> receiver) {
     PageRequest all = PageRequest.of(prefix).withSize(Pages.MAX_ENTRIES);
-    Pages pages = Pages.ofOneState(root, mode, all, Long.MAX_VALUE);
+    Pages pages = Pages.ofOneState(root.pageSource(), mode, all, Long.MAX_VALUE);
     boolean hasKeys = false;
     for (ListPage page = pages.next(); page != null; page = pages.next()) {
       for (KvEntry entry : page.entries()) {

@@ -32,7 +32,7 @@ final class DryRun {
 
   DryRun(RootCommand root) {
     this.root = root;
-    this.printer = new ResultPrinter(root);
+    this.printer = root.printer();
     this.out = root.terminal().out();
   }
 

@@ -95,7 +95,7 @@ public final class ExportCommand implements Subcommand {
   private int exportAll(RootCommand shared, String prefix) {
     PrintStream out = shared.terminal().out();
     PageRequest all = new PageRequest(prefix, Pages.MAX_ENTRIES, "", PageRequest.Part.ENTRIES);
-    Pages pages = Pages.ofOneState(shared, flags.mode(), all, Long.MAX_VALUE);
+    Pages pages = Pages.ofOneState(shared.pageSource(), flags.mode(), all, Long.MAX_VALUE);
     // Written first: load detects an incomplete export even if no page arrives.
     out.println(ExportFormat.BEGIN);
     out.println(ExportFormat.mark(ExportFormat.PREFIX, Keys.toBytes(prefix)));
@@ -109,13 +109,13 @@ public final class ExportCommand implements Subcommand {
       }
     } catch (KvException failure) {
       int code = new FailureReporter(shared).reportOnStderr("export", failure);
-      new ResultPrinter(shared).note("the export is incomplete: 'load' will reject it");
+      shared.printer().note("the export is incomplete: 'load' will reject it");
       return code;
     }
     out.println(ExportFormat.END);
     if (!out.checkError()) {
-      new ResultPrinter(shared).note(entries + " entries exported, all as of index " + index);
-      warnOfLeases(new ResultPrinter(shared));
+      shared.printer().note(entries + " entries exported, all as of index " + index);
+      warnOfLeases(shared.printer());
     }
     return ExitCode.DONE;
   }

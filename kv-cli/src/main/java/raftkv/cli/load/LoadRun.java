@@ -147,7 +147,7 @@ public final class LoadRun {
 
   private void print(
       LoadFile.Facts facts, LoadIdentity identity, Loader.Result result, LoadUndo undo) {
-    ResultPrinter printer = new ResultPrinter(root);
+    ResultPrinter printer = root.printer();
     long done = result.stored() + result.before();
     String sentence = done + " of " + facts.entries() + " entries stored";
     Json json =

@@ -4,7 +4,6 @@ import java.util.List;
 import java.util.stream.Collectors;
 import raftkv.cli.common.Escapes;
 import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.proto.kv.v1.Member;
 
@@ -23,7 +22,8 @@ record ChangeReport(RootCommand context, int nodeId, boolean changed) {
             .orElse(REMOVED);
     String endpoints =
         members.stream().map(ChangeReport::forClients).collect(Collectors.joining(","));
-    new ResultPrinter(context)
+    context
+        .printer()
         .printVerbatim(
             "node " + nodeId + sentence(role, endpoints),
             new Json()

@@ -10,7 +10,6 @@ import raftkv.cli.common.Escapes;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Table;
 import raftkv.client.ClusterCalls;
@@ -45,7 +44,7 @@ final class MemberListing {
     if (!list.getFromLeader()) {
       context.note("this is what node " + list.getHeader().getNodeId() + " knows");
     }
-    new ResultPrinter(context).printVerbatim(table(list) + "\n" + summary(list), json(list));
+    context.printer().printVerbatim(table(list) + "\n" + summary(list), json(list));
     return code;
   }
 

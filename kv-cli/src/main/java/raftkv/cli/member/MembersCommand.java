@@ -52,10 +52,10 @@ public final class MembersCommand implements Subcommand {
       return new FailureReporter(shared).reportSilence("members", view);
     }
     if (said == null) {
-      new ResultPrinter(shared).note("members: no node sent the member list");
+      shared.printer().note("members: no node sent the member list");
       return ExitCode.UNAVAILABLE;
     }
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     boolean notAsked = shared.isPinned() || view.leaderElsewhere() != 0;
     if (!said.getFromLeader() && !printer.isJson()) {
       int leader = said.getHeader().getLeaderId();

@@ -24,7 +24,6 @@ import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.FileError;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
@@ -111,7 +110,7 @@ public final class DiagnoseCommand implements Subcommand {
               + String.join(", ", missing)
               + "; use --discover, or run diagnose for each node that is reachable");
     }
-    new ResultPrinter(shared).print("wrote " + target, new Json().with("file", target.toString()));
+    shared.printer().print("wrote " + target, new Json().with("file", target.toString()));
   }
 
   private static CompletableFuture<Map<String, String>> texts(

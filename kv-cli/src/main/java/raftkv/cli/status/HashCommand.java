@@ -13,14 +13,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
-import raftkv.cli.common.AccessAdvice;
 import raftkv.cli.common.ClusterView;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.RemainingTime;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
@@ -98,8 +96,7 @@ public final class HashCommand implements Subcommand {
     String shown = alone ? "one node asked, nothing compared" : verdict;
     Json json = new Json().with("index", at).with("verdict", verdict).with("nodes", nodes);
     boolean any = diverged || !hashes.isEmpty();
-    new ResultPrinter(shared)
-        .printVerbatim(table + "\n" + shown + (any ? " at index " + at : ""), json);
+    shared.printer().printVerbatim(table + "\n" + shown + (any ? " at index " + at : ""), json);
     return code();
   }
 
@@ -151,7 +148,7 @@ public final class HashCommand implements Subcommand {
               .with("index", answer.getIndex())
               .with("state_hash", answer.getStateHash()));
     } catch (KvException failure) {
-      AccessAdvice.throwIfDenial(failure);
+      ClusterView.throwIfDenial(failure);
       if (failure.reason().equals("STATE_DIVERGED")) {
         addDiverged(endpoint, failure.details());
       } else {

@@ -10,14 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParentCommand;
-import raftkv.cli.common.AccessAdvice;
 import raftkv.cli.common.ClusterView;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FailureReporter;
 import raftkv.cli.common.Futures;
 import raftkv.cli.common.Json;
 import raftkv.cli.common.RemainingTime;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
@@ -79,7 +77,7 @@ public final class SnapshotCommand implements Subcommand {
     if (shared.discovers()) {
       addUnreached(UnreachedMembers.of(cluster, view, time.atMost(statusTimeout)));
     }
-    new ResultPrinter(shared).printVerbatim(table.toString(), new Json().with("nodes", nodes));
+    shared.printer().printVerbatim(table.toString(), new Json().with("nodes", nodes));
     return complete && !requests.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 
@@ -110,7 +108,7 @@ public final class SnapshotCommand implements Subcommand {
               .with("size_bytes", taken.getSizeBytes())
               .with("state_hash", taken.getStateHash()));
     } catch (KvException refused) {
-      AccessAdvice.throwIfDenial(refused);
+      ClusterView.throwIfDenial(refused);
       complete = false;
       table.row("-", endpoint, "-", "-", refused.reason() + ": " + refused.getMessage());
       nodes.add(new Json().with("endpoint", endpoint).with("error", refused.reason()));

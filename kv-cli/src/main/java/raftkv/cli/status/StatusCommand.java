@@ -98,7 +98,7 @@ public final class StatusCommand implements Subcommand {
     }
     new FailureReporter(shared).reportTlsFailure("status", attempt.view);
     if (obstacle != null) {
-      new ResultPrinter(shared).note("status: timed out waiting: " + obstacle);
+      shared.printer().note("status: timed out waiting: " + obstacle);
     } else if (awaited == Awaited.HEALTHY) {
       HealthReport health = attempt.health();
       if (health != null && health.clusterProblem() != null) {
@@ -217,7 +217,7 @@ public final class StatusCommand implements Subcommand {
             shared.isPinned() ? null : attempt.members(),
             shared.usesDefaultEndpoints());
     HealthReport health = attempt.health();
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     if (printer.isJson()) {
       Json json = new Json().with("nodes", rows.stream().map(StatusCommand::json).toList());
       printer.print("", health == null ? json : json.with("health", health.json()));

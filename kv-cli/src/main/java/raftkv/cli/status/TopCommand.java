@@ -71,7 +71,7 @@ public final class TopCommand implements Subcommand {
       throw new UsageError("--depth must be from 1 to " + MAX_DEPTH + ", and --limit at least 1");
     }
     RootCommand shared = Objects.requireNonNull(root);
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     if (!once && !printer.isJson() && shared.terminal().isOutTerminal()) {
       return refresh(shared);
     }

@@ -20,7 +20,6 @@ import raftkv.cli.common.Json;
 import raftkv.cli.common.KeyHints;
 import raftkv.cli.common.PrefixArgument;
 import raftkv.cli.common.RemainingTime;
-import raftkv.cli.common.ResultPrinter;
 import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.Table;
@@ -94,7 +93,7 @@ public final class UsageCommand implements Subcommand {
     if (usage.getFoldersCount() == 0) {
       KeyHints.refusePattern(shared, selection.get(shared), ReadMode.LINEARIZABLE);
     }
-    new ResultPrinter(shared).printVerbatim(text(usage), json);
+    shared.printer().printVerbatim(text(usage), json);
     return ExitCode.DONE;
   }
 

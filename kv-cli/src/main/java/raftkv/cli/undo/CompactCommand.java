@@ -51,7 +51,7 @@ public final class CompactCommand implements Subcommand {
       throw new UsageError("INDEX must be at least 1");
     }
     ClusterCalls cluster = shared.cluster();
-    ResultPrinter printer = new ResultPrinter(shared);
+    ResultPrinter printer = shared.printer();
     long newest = Futures.on(cluster.newestChange());
     long oldest = given == null ? newest : given;
     if (oldest > newest) {

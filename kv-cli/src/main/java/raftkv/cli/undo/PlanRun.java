@@ -70,7 +70,7 @@ public final class PlanRun {
     this.plan = plan;
     this.flags = flags;
     this.summary = summary;
-    this.results = new ResultPrinter(shared);
+    this.results = shared.printer();
     this.printer = printer;
   }
 

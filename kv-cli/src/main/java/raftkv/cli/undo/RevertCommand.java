@@ -106,7 +106,7 @@ public final class RevertCommand implements Subcommand {
       this.shared = shared;
       this.keys = keys;
       this.plan = plan;
-      this.results = new ResultPrinter(shared);
+      this.results = shared.printer();
       this.printer = new UndoPrinter(shared, keys);
       this.steps = new PlanRun(shared, Verb.REVERT, printer, plan, flags, summary);
     }

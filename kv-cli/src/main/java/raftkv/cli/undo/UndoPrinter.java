@@ -22,7 +22,7 @@ public final class UndoPrinter {
   public UndoPrinter(RootCommand root, KeyRange keys) {
     this.root = root;
     this.keys = keys;
-    this.printer = new ResultPrinter(root);
+    this.printer = root.printer();
   }
 
   /** Prints a change: its columns and the key, then the lines of its diff if there is one. */
