@@ -25,7 +25,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import raftkv.cli.Cli;
-import raftkv.cli.common.Terminal;
+import raftkv.cli.common.output.Terminal;
 import raftkv.server.OptionParser;
 
 /**

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import raftkv.cli.common.Conditions;
+import raftkv.cli.common.cluster.Conditions;
 import raftkv.node.contract.Condition;
 import raftkv.node.contract.Condition.Kind;
 

@@ -13,7 +13,7 @@ import picocli.CommandLine.OverwrittenOptionException;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
-import raftkv.cli.common.CommandText;
+import raftkv.cli.common.options.CommandText;
 
 /** Describes a mistake in the arguments in the words of the help, instead of picocli's. */
 final class ArgumentErrors {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.options.RootCommand;
 import raftkv.client.KeyRange;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;

@@ -21,8 +21,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.Futures;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.os.OperatingSystem;
 
 /**

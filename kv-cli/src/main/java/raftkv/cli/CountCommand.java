@@ -6,12 +6,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.KeyHints;
-import raftkv.cli.common.PrefixArgument;
-import raftkv.cli.common.ReadFlags;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
+import raftkv.cli.common.advice.KeyHints;
+import raftkv.cli.common.options.PrefixArgument;
+import raftkv.cli.common.options.ReadFlags;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
 import raftkv.client.CountResult;
 
 /** Prints the number of keys. */

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import raftkv.cli.common.InvisibleCharacters;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.input.InvisibleCharacters;
 
 /**
  * Finds unquoted arguments that a system shell would not take as data, or that have an invisible

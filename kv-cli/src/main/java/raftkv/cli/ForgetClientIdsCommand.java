@@ -7,12 +7,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.FailureReporter;
-import raftkv.cli.common.Futures;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
+import raftkv.cli.common.advice.FailureReporter;
+import raftkv.cli.common.cluster.Futures;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
+import raftkv.cli.common.output.ResultPrinter;
 import raftkv.client.KvException;
 
 /** Lifts the bar on new client ids, and empties the filter of evicted ones (ADR 133). */

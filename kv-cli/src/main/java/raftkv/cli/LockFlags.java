@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
-import raftkv.cli.common.DurationText;
+import raftkv.cli.common.options.DurationText;
 import raftkv.client.HolderName;
 import raftkv.client.KvValue;
 import raftkv.client.LockOptions;

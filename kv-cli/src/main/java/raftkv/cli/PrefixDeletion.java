@@ -2,9 +2,9 @@ package raftkv.cli;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.Futures;
-import raftkv.cli.common.Pages;
-import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.cluster.Futures;
+import raftkv.cli.common.cluster.Pages;
+import raftkv.cli.common.options.RootCommand;
 import raftkv.client.DeletedKeys;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;

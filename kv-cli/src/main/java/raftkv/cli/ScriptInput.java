@@ -7,10 +7,10 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.Input;
-import raftkv.cli.common.ResultPrinter;
-import raftkv.cli.common.TextLines;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.input.Input;
+import raftkv.cli.common.input.TextLines;
+import raftkv.cli.common.output.ResultPrinter;
 
 /** Lines from a pipe or a file. The writer of a pipe may wait for each result. */
 final class ScriptInput implements ShellInput {

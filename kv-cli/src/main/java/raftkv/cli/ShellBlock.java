@@ -9,8 +9,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Input;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.input.Input;
 
 /** The stdin of a command in the shell: the lines up to an empty one, read on demand. */
 final class ShellBlock extends InputStream implements Input.Paragraph {

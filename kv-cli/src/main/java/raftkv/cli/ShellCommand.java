@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
-import raftkv.cli.common.Terminal;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Terminal;
 
 /** Runs the commands that it reads. */
 @Command(

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.ResultPrinter;
+import raftkv.cli.common.output.ResultPrinter;
 
 /** The lines of a shell. */
 interface ShellInput {

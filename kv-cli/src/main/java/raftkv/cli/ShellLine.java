@@ -3,7 +3,7 @@ package raftkv.cli;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import raftkv.cli.common.Input;
+import raftkv.cli.common.input.Input;
 
 /** A line of the shell, examined for whether the lines after it are commands or its input. */
 record ShellLine(List<Word> words) {

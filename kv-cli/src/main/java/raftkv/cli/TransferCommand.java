@@ -6,10 +6,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Futures;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
+import raftkv.cli.common.cluster.Futures;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
 import raftkv.proto.kv.v1.TransferLeadershipResponse;
 
 /** Transfers the leadership. */

@@ -11,7 +11,7 @@
  *                                   '-- FailureReporter  what, why, what now; and the exit code
  * </pre>
  *
- * <p>These three are in {@code common}. No subpackage depends on this package.
+ * <p>These three are below {@code common}. No subpackage depends on this package.
  */
 @NullMarked
 package raftkv.cli;

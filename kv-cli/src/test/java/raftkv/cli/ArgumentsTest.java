@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
-import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.options.DurationText;
 
 /** Arguments: data is taken unchanged, and misspelled names get suggestions. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

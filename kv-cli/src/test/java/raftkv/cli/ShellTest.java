@@ -9,8 +9,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
-import raftkv.cli.common.CommandText;
 import raftkv.cli.common.ExitCode;
+import raftkv.cli.common.options.CommandText;
 
 /** The command shell with lines from a pipe. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

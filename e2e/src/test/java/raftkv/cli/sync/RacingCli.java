@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.Cli;
-import raftkv.cli.common.Terminal;
+import raftkv.cli.common.output.Terminal;
 import raftkv.testing.KvCluster;
 
 /** Runs kv-cli, and lets other clients act between each plan and its prompt or transaction. */

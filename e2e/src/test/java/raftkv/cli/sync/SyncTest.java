@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Input;
+import raftkv.cli.common.input.Input;
 import raftkv.client.KeyRange;
 import raftkv.client.KvCache;
 import raftkv.client.KvEntry;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.cli.Cli;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Terminal;
+import raftkv.cli.common.output.Terminal;
 import raftkv.testing.KvCluster;
 
 /** Who may use the key browser, and how the command starts it. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.cli.CallFixture;
-import raftkv.cli.common.Futures;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvClient;

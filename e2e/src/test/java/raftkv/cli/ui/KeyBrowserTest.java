@@ -11,7 +11,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import raftkv.cli.common.Futures;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.cli.ui.Visitor.Shown;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;

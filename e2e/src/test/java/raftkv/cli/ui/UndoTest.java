@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import raftkv.cli.common.Futures;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.cli.ui.Visitor.Shown;
 import raftkv.client.KvValue;
 import raftkv.client.Txn;

@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import raftkv.cli.Cli;
-import raftkv.cli.common.Terminal;
+import raftkv.cli.common.output.Terminal;
 import raftkv.e2e.cluster.Program;
 
 /** Runs {@code kv-cli} in this process, which saves starting a JVM for each command. */

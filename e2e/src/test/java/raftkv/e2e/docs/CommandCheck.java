@@ -12,7 +12,7 @@ import java.util.function.ToIntFunction;
 import java.util.regex.Pattern;
 import raftkv.admin.Tools;
 import raftkv.cli.Cli;
-import raftkv.cli.common.Terminal;
+import raftkv.cli.common.output.Terminal;
 import raftkv.server.OptionParser;
 
 /**

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
-import raftkv.cli.common.Futures;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
+import raftkv.cli.common.cluster.Futures;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
 import raftkv.client.KvException;
 
 /** Turns authentication on and off. */

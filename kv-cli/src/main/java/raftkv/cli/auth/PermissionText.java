@@ -3,8 +3,8 @@ package raftkv.cli.auth;
 import com.google.protobuf.ByteString;
 import java.util.HexFormat;
 import java.util.Locale;
-import raftkv.cli.common.Json;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.output.Json;
 import raftkv.client.Keys;
 import raftkv.client.Permission;
 

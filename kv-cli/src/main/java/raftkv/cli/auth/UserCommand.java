@@ -9,10 +9,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
 import raftkv.client.AuthCalls;
 
 /** Manages users. */

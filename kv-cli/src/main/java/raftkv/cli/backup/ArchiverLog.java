@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
-import raftkv.cli.common.Escapes;
+import raftkv.cli.common.output.Escapes;
 
 /** The archiver's log: timestamped lines, with a lasting fault once a minute. Thread-safe. */
 final class ArchiverLog {

@@ -6,13 +6,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
-import raftkv.cli.common.BackupReports;
-import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.cluster.BackupReports;
+import raftkv.cli.common.options.DurationText;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
 import raftkv.client.KvException;
 import raftkv.proto.kv.v1.ReportBackupRequest;
 

@@ -22,12 +22,12 @@ import raftkv.archive.ArchiveWriter;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
 import raftkv.cli.common.AtExit;
-import raftkv.cli.common.DurationText;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FileError;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.options.DurationText;
+import raftkv.cli.common.options.RootCommand;
 import raftkv.client.ClusterCalls;
 
 /** Writes a copy of the whole state to a file. */

@@ -12,7 +12,7 @@ import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
 import raftkv.bucket.SingleBackup;
-import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.options.RootCommand;
 
 /** What {@code --copy-to} names. Each cluster has a directory of its own there. */
 public record CopyTarget(BucketUrl url, ObjectStore store) {

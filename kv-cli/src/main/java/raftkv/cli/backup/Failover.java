@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.backup.Archiver.Restored;
 import raftkv.cli.backup.Archiver.WrongCluster;
-import raftkv.cli.common.BackupReports;
+import raftkv.cli.common.cluster.BackupReports;
 import raftkv.client.KvException;
 import raftkv.client.session.CopyFailure;
 

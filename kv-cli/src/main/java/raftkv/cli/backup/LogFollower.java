@@ -13,9 +13,9 @@ import raftkv.cli.backup.Archiver.WrongCluster;
 import raftkv.cli.backup.Failover.Failure;
 import raftkv.cli.backup.Failover.UnconfirmedException;
 import raftkv.cli.backup.RestoreRecords.Restore;
-import raftkv.cli.common.BackupReports;
 import raftkv.cli.common.FileError;
-import raftkv.cli.common.Futures;
+import raftkv.cli.common.cluster.BackupReports;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.client.KvException;
 import raftkv.proto.kv.v1.FollowLogResponse;
 

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.BackupReports;
+import raftkv.cli.common.cluster.BackupReports;
 import raftkv.client.ClusterCalls;
 import raftkv.client.LogStream;
 import raftkv.proto.kv.v1.BackupRequest;

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.archive.Mark;
-import raftkv.cli.common.Futures;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.client.KvException;
 import raftkv.proto.kv.v1.ArchiveFault;
 import raftkv.proto.kv.v1.ArchiveRange;

@@ -3,12 +3,12 @@ package raftkv.cli.load;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.Locale;
-import raftkv.cli.common.BulkRequests;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Futures;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
-import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.cluster.BulkRequests;
+import raftkv.cli.common.cluster.Futures;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
+import raftkv.cli.common.output.ResultPrinter;
 import raftkv.client.KvEntry;
 import raftkv.client.ReadMode;
 

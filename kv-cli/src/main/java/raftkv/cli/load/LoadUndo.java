@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.CommandText;
-import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.options.CommandText;
+import raftkv.cli.common.options.RootCommand;
 import raftkv.client.KeyRange;
 
 /**

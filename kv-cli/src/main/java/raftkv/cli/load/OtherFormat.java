@@ -2,7 +2,7 @@ package raftkv.cli.load;
 
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.InvisibleCharacters;
+import raftkv.cli.common.input.InvisibleCharacters;
 import raftkv.cli.load.LoadEntry.Style;
 
 /**

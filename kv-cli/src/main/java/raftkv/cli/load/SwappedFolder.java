@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
-import raftkv.cli.common.RemainingTime;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.cluster.RemainingTime;
 import raftkv.os.OperatingSystem;
 
 /**

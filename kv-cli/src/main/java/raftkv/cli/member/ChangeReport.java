@@ -2,9 +2,9 @@ package raftkv.cli.member;
 
 import java.util.List;
 import java.util.stream.Collectors;
-import raftkv.cli.common.Escapes;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Escapes;
+import raftkv.cli.common.output.Json;
 import raftkv.proto.kv.v1.Member;
 
 /**

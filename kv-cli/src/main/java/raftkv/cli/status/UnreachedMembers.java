@@ -2,8 +2,8 @@ package raftkv.cli.status;
 
 import java.time.Duration;
 import java.util.List;
-import raftkv.cli.common.ClusterView;
-import raftkv.cli.common.Json;
+import raftkv.cli.common.cluster.ClusterView;
+import raftkv.cli.common.output.Json;
 import raftkv.client.ClusterCalls;
 import raftkv.client.session.CopyFailure;
 import raftkv.proto.kv.v1.Member;

@@ -6,8 +6,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.Input;
-import raftkv.cli.common.InvisibleCharacters;
+import raftkv.cli.common.input.Input;
+import raftkv.cli.common.input.InvisibleCharacters;
 import raftkv.client.KvValue;
 
 /**

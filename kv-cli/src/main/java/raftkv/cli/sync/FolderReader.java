@@ -8,8 +8,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
-import raftkv.cli.common.Input;
-import raftkv.cli.common.Utf8;
+import raftkv.cli.common.input.Input;
+import raftkv.cli.common.input.Utf8;
 
 /** Reads a folder: each file's relative path is a key, and its bytes are the value. */
 final class FolderReader {

@@ -3,7 +3,7 @@ package raftkv.cli.sync;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
-import raftkv.cli.common.Input;
+import raftkv.cli.common.input.Input;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;

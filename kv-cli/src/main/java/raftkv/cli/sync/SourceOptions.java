@@ -8,8 +8,8 @@ import java.util.EnumSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
-import raftkv.cli.common.Input;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.input.Input;
 import raftkv.cli.load.ConfigFormat;
 import raftkv.cli.load.LoadEntry;
 

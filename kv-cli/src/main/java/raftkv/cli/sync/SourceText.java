@@ -13,7 +13,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.IntStream;
 import org.yaml.snakeyaml.reader.UnicodeReader;
-import raftkv.cli.common.Utf8;
+import raftkv.cli.common.input.Utf8;
 import raftkv.cli.load.ConfigFormat;
 import raftkv.export.ExportFormat;
 

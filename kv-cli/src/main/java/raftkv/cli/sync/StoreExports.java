@@ -4,7 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Set;
 import java.util.function.Consumer;
-import raftkv.cli.common.Utf8;
+import raftkv.cli.common.input.Utf8;
 import raftkv.client.Keys;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;

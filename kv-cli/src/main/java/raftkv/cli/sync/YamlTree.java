@@ -25,9 +25,9 @@ import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.parser.Parser;
 import org.yaml.snakeyaml.parser.ParserImpl;
 import org.yaml.snakeyaml.reader.StreamReader;
-import raftkv.cli.common.Input;
-import raftkv.cli.common.InvisibleCharacters;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.input.Input;
+import raftkv.cli.common.input.InvisibleCharacters;
 import raftkv.cli.load.ConfigFormat;
 
 /**

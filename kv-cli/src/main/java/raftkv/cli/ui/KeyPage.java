@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.Futures;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.client.Compare;
 import raftkv.client.GetResult;
 import raftkv.client.Keys;

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.AccessAdvice;
+import raftkv.cli.common.advice.AccessAdvice;
 import raftkv.cli.undo.Lookalikes;
 import raftkv.client.Keys;
 import raftkv.client.KvException;

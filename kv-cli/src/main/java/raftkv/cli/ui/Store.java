@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import raftkv.cli.activity.ClusterActivity;
-import raftkv.cli.common.Futures;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.client.AnsweredBy;
 import raftkv.client.CountResult;
 import raftkv.client.KvClient;

@@ -8,12 +8,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
-import raftkv.cli.common.Futures;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.cluster.Futures;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Json;
+import raftkv.cli.common.output.ResultPrinter;
 import raftkv.client.ClusterCalls;
 import raftkv.client.KvException;
 

@@ -3,8 +3,8 @@ package raftkv.cli.undo;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import raftkv.cli.common.RootCommand;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.options.RootCommand;
 import raftkv.client.KeyRange;
 
 /** The keys of history and revert. */

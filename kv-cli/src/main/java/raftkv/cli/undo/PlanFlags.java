@@ -1,9 +1,9 @@
 package raftkv.cli.undo;
 
 import picocli.CommandLine.Option;
-import raftkv.cli.common.Input;
-import raftkv.cli.common.Terminal;
 import raftkv.cli.common.UsageError;
+import raftkv.cli.common.input.Input;
+import raftkv.cli.common.output.Terminal;
 
 /** The options that revert and sync share. */
 public final class PlanFlags {

@@ -3,11 +3,11 @@ package raftkv.cli.undo;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.CommandText;
-import raftkv.cli.common.Escapes;
-import raftkv.cli.common.Json;
-import raftkv.cli.common.ResultPrinter;
-import raftkv.cli.common.RootCommand;
+import raftkv.cli.common.options.CommandText;
+import raftkv.cli.common.options.RootCommand;
+import raftkv.cli.common.output.Escapes;
+import raftkv.cli.common.output.Json;
+import raftkv.cli.common.output.ResultPrinter;
 import raftkv.client.KeyRange;
 
 /** Prints what del, history and revert have in common: changes, and commands to paste. */

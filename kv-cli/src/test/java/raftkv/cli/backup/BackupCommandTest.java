@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
-import raftkv.cli.common.Progress;
+import raftkv.cli.common.output.Progress;
 import raftkv.client.KvValue;
 import raftkv.client.fake.FakeCluster.BackupFlaw;
 import raftkv.proto.kv.v1.ReportBackupRequest;
