@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -20,7 +21,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.security.crypto.bcrypt.BCrypt;
 import raftkv.admin.Tools;
+import raftkv.bucket.BucketUrl;
 import raftkv.command.Progress;
+import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
 import raftkv.raft.Bytes;
 import raftkv.raft.Membership;
@@ -60,6 +63,11 @@ import raftkv.state.store.EntrySource;
  * archive's base is of index 2000000060. Then the level rose to 5, a large value was put and
  * deleted, a compare-and-set lost, and a key got a TTL. One put follows the backup and the last
  * snapshot.
+ *
+ * <p>The bucket of 705b1190 has the objects that SeaweedFS held for another, new node, with their
+ * keys and upload times. A large value and key=single were put, and a backup copied to nightly/.
+ * The archiver then copied to kv/ a base, key=first, another large value and key=second. Finally,
+ * the release restored from kv/, which left its record there.
  *
  * <p>Those of b82c7787 are of one node that was restored from that backup. The archive's base is of
  * index 3000000067. Then the level rose to 6, a new client id wrote with a session start, another
@@ -122,6 +130,20 @@ class ReleasedDataTest {
             "leased/a=1", "order/17=shipped", "plain=third", "ttl/invoice=new", "ttl/late=x");
     assertThat(contents(whole.capture().rolledBack(whole.history(), 3, KeyRange.ALL)))
         .containsExactly("plain=first");
+  }
+
+  /**
+   * That release has no backup command: its backup is a copy of a stopped node's directory. The
+   * hash and the cluster are those of a restore by 705b1190.
+   */
+  @Test
+  void copyOfADirectoryOfLevel1Restores(@TempDir Path copy) throws IOException {
+    unpack("fb9f2d8.zip", copy);
+
+    assertThat(restore(copy, "--uncommitted=false"))
+        .contains("index 9: 5 keys, hash 64f20c4b730cabd8d4966185299d63e1")
+        .contains("cluster 519aa7fc7c009f8ce07d7259fb687dc3");
+    assertThat(state(false, note -> {}).level()).isEqualTo(1);
   }
 
   @Test
@@ -251,6 +273,32 @@ class ReleasedDataTest {
   }
 
   @Test
+  void bucketRestoresToItsEnd() throws IOException {
+    assertThat(restoreFromBucket("kv", "word"))
+        .contains("index 8: 3 keys, hash 7ef18d4d9dbc53fc1d176b983327f362")
+        .contains("cluster 94e38a7c796b8b632b20c8b2a700daef goes on at index 1000000008");
+
+    assertThat(contents(state(false, note -> {}).now(), "key")).containsExactly("key=second");
+    assertThat(restoredLargeValues())
+        .containsExactlyInAnyOrder("a".repeat(20_000), "b".repeat(6_000));
+  }
+
+  @Test
+  void anotherClusterStartsAboveTheRestoreThatTheBucketRecords() throws IOException {
+    assertThat(restoreFromBucket("kv", "another")).contains("goes on at index 2000000008");
+  }
+
+  @Test
+  void singleBackupInABucketRestores() throws IOException {
+    assertThat(restoreFromBucket("nightly", "word"))
+        .contains("index 5: 2 keys, hash e4d988af137112507c2a77489a9e6513")
+        .contains("cluster 829784ea943168f513c96168f7858783");
+
+    assertThat(contents(state(false, note -> {}).now(), "key")).containsExactly("key=single");
+    assertThat(restoredLargeValues()).containsExactly("a".repeat(20_000));
+  }
+
+  @Test
   void backupOfLevel6RestoresAtThatLevel() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/b82c7787.backup").toURI());
 
@@ -368,10 +416,44 @@ class ReleasedDataTest {
     return run.err() + run.out();
   }
 
+  private String restoreFromBucket(String prefix, String cluster) throws IOException {
+    MemoryBucket bucket = new MemoryBucket();
+    try (InputStream file = getClass().getResourceAsStream("/released/705b1190-bucket.zip");
+        ZipInputStream zip = new ZipInputStream(file)) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        bucket.uploadTime = entry.getTimeLocal().toInstant(ZoneOffset.UTC);
+        bucket.put(new BucketUrl("backups", entry.getName()), zip.readAllBytes());
+      }
+    }
+    ToolRun run =
+        ToolRun.in(
+                new Surroundings(() -> bucket, file -> null),
+                bucket.uploadTime.plusSeconds(60).toEpochMilli(),
+                "restore",
+                new BucketUrl("backups", prefix),
+                "--id=1",
+                "--members=1,2,3",
+                "--cluster=" + cluster,
+                "--data-dir=" + directory)
+            .expect(ExitCode.CLEAN);
+    return run.err() + run.out();
+  }
+
+  private List<String> restoredLargeValues() {
+    try (DirectorySource restored =
+        DirectorySource.read(directory, false, false, quiet, note -> {})) {
+      return largeValues(restored);
+    }
+  }
+
   private static List<String> contents(EntrySource entries) {
+    return contents(entries, "");
+  }
+
+  private static List<String> contents(EntrySource entries, String prefix) {
     List<String> found = new ArrayList<>();
     entries.scan(
-        KeyRange.prefix(Bytes.EMPTY),
+        KeyRange.prefix(bytes(prefix)),
         false,
         entry -> found.add(entry.keyText() + "=" + EntryDescription.text(entry.value().bytes())));
     return found;
