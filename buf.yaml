@@ -40,6 +40,3 @@ breaking:
   use:
     # The strictest set: unlike WIRE_JSON, it also forbids removing an RPC or renaming generated classes.
     - FILE
-  except:
-    # Releases up to 1.3.0 have no go_package, and this rule forbids adding one.
-    - FILE_SAME_GO_PACKAGE

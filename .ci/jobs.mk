@@ -12,8 +12,7 @@ SHELL = .ci/job
 MAKEFLAGS += --always-make --no-builtin-rules --silent
 .ONESHELL:
 
-all-releases := $(strip $(file <config/releases.txt))
-newest := $(lastword $(all-releases))
+newest := $(strip $(file <config/releases.txt))
 
 # --- The build
 
@@ -33,7 +32,6 @@ cloud-programs: test-programs
 
 newest-release: private kind = spare
 newest-release: ; build_release $(newest)
-older-releases: ; for release in $(filter-out $(newest),$(all-releases)); do build_release $$release; done
 
 built = build test-programs
 
@@ -120,16 +118,12 @@ clients-surroundings: build cloud-programs; bench/run surroundings --rounds 2
 compare: private kind = alone
 compare: build cloud-programs newest-release; compare_with "$$(build_release $(newest))"
 
-## releases    APIs of every release, and rolling upgrades from each
-releases: older-apis upgrade-evicted upgrade-advertise upgrade-tls $(addprefix upgrade-full-,$(all-releases))
-older-apis: build older-releases; e2e/compatibility $(filter-out $(newest),$(all-releases))
-# A full store has no room for sessions, and this is the last release that forgets the evicted ones.
-upgrade-evicted: $(built) older-releases; upgrade b82c7787
-upgrade-advertise upgrade-tls: upgrade-%: $(built) older-releases; upgrade --$*
-upgrade-full-%: $(built) older-releases newest-release; upgrade --full $*
+## releases    rolling upgrades from the newest release, with a full store and with a move to TLS
+releases: upgrade-full upgrade-tls
+upgrade-full upgrade-tls: upgrade-%: $(built) newest-release; upgrade --$* $(newest)
 
 ## programs    etcd, Kubernetes, Patroni, nginx, S3, the Helm chart and every supported Spring Boot
-scripts = s3 s3-outage s3-refusals s3-manual s3-release s3-history helm
+scripts = s3 s3-outage s3-refusals s3-manual s3-history helm
 programs: $(scripts) differential control-plane patroni nginx s3-from-etcd s3-weeks-minio s3-weeks-seaweedfs spring-demo spring-versions
 $(scripts): $(built); e2e/$@
 differential: $(built); e2e/differential --programs 1000

@@ -1,4 +1,4 @@
-"""Compares this tree with an earlier release, by rows of the other cases."""
+"""Compares this tree with the newest release, by rows of the other cases."""
 
 import re
 import statistics

@@ -35,7 +35,6 @@ record StoredData(int keys) {
             i -> client.async().put(key(first + i), KvValue.of(value(first + i))));
       }
     } catch (CompletionException rejected) {
-      // Release 1.0.0 reports a full store as OVERLOADED, so only the message identifies it.
       assertThat(rejected).cause().hasMessageFindingMatch("only deletes|the store is full");
     }
     return new StoredData(keys);

@@ -16,8 +16,8 @@ import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.NodeProcess;
 
 /**
- * Goal: a cluster of an earlier release moves to the current one and to TLS at once, by the steps
- * of the manual, while clients write and read. Method: each node is replaced by the current
+ * Goal: a cluster of the newest release moves to the current version and to TLS at once, by the
+ * steps of the manual, while clients write and read. Method: each node is replaced by the current
  * program, which has a certificate and takes connections without TLS too; then the clients get
  * certificates; then each node is started again without the exception.
  */
@@ -29,7 +29,7 @@ class TlsUpgradeRun {
   Path directory;
 
   @Test
-  void clusterOfAnEarlierReleaseMovesToTlsUnderLoad() throws IOException {
+  void clusterOfTheReleaseMovesToTlsUnderLoad() throws IOException {
     Certificates certificates = Certificates.in(directory);
     try (Cluster cluster = Cluster.of(3, directory);
         KvClient withoutCertificate = cluster.connect()) {

@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import raftkv.cli.CleanEnvironment;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
@@ -26,28 +25,19 @@ import raftkv.e2e.cluster.Program;
 import raftkv.proto.kv.v1.StatusResponse;
 
 /**
- * The archiver of an {@link UpgradeRun}. The earlier release's program begins the archive and
- * follows the nodes through their upgrade. Then the current program continues the same archive.
+ * The archiver of an {@link UpgradeRun}. The release's program begins the archive and follows the
+ * nodes through their upgrade. Then the current program continues the same archive.
  */
 final class UpgradedArchiver implements AutoCloseable {
   private final Cluster cluster;
   private final Path directory;
   private Process process;
 
-  private UpgradedArchiver(Cluster cluster, Path directory, Path program) throws IOException {
+  /** Starts the release's archiver in the directory. */
+  UpgradedArchiver(Cluster cluster, Path directory, Path release) throws IOException {
     this.cluster = cluster;
     this.directory = directory;
-    this.process = launch(program);
-  }
-
-  /** Starts the release's archiver in the directory. Returns null if the release has none. */
-  static @Nullable UpgradedArchiver start(Cluster cluster, Path directory, Path release)
-      throws IOException {
-    Path program = release.resolve("bin/kv-cli");
-    List<String> help = List.of(program.toString(), "backup", "--help");
-    boolean hasArchiver =
-        Program.run(directory, Map.of(), PATIENCE, help).out().contains("--follow");
-    return hasArchiver ? new UpgradedArchiver(cluster, directory, program) : null;
+    this.process = launch(release.resolve("bin/kv-cli"));
   }
 
   private Process launch(Path program) throws IOException {

@@ -6,7 +6,7 @@
  * faults, and {@link raftkv.e2e.kill.Audit} checks the data afterwards. {@link
  * raftkv.e2e.kill.KillRunIT} kills leaders, and {@link raftkv.e2e.kill.WipeRunIT} deletes disks.
  * {@code mvn -Plong verify} does short runs, and {@code .ci/release endurance} does long ones.
- * {@link raftkv.e2e.kill.UpgradeRun} upgrades a cluster from an earlier release, which {@code
+ * {@link raftkv.e2e.kill.UpgradeRun} upgrades a cluster from the newest release, which {@code
  * e2e/upgrade} builds. {@link raftkv.e2e.kill.MembersRunIT} exchanges all members, and {@link
  * raftkv.e2e.kill.InterruptedChangesIT} kills nodes in the middle of a membership change. {@link
  * raftkv.e2e.kill.ArchiveRunIT} kills leaders and the archiver, and restores the archive.
