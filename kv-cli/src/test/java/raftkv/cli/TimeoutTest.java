@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
 import raftkv.client.fake.Refusal;
@@ -31,13 +30,12 @@ class TimeoutTest {
   /**
    * Half of the timeout is for a silent node, the other half for the leader's view of that node.
    */
-  @ParameterizedTest
-  @ValueSource(strings = {"status", "members"})
-  void silentNodeIsWaitedForAsLongAsTheTimeoutSays(String command) {
+  @Test
+  void silentNodeIsWaitedForAsLongAsTheTimeoutSays() {
     fixture.cluster().node(2).hang();
     long begin = System.nanoTime();
 
-    Call call = fixture.call(command, "--timeout", "5s");
+    Call call = fixture.call("status", "--timeout", "5s");
 
     assertThat(call.code()).isZero();
     assertThat((System.nanoTime() - begin) / 1_000_000).isBetween(2_400L, 15_000L);

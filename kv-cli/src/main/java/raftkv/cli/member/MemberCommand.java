@@ -97,7 +97,7 @@ public final class MemberCommand implements Subcommand {
     RootCommand context = Objects.requireNonNull(root);
     checkOptions();
     if (action == Action.LIST) {
-      return new MemberListing(context).print(cluster(context, LIST_TIMEOUT));
+      return list(context);
     }
     boolean hasAddress = action == Action.ADD || action == Action.REPLACE;
     MemberArgument target =
@@ -118,6 +118,10 @@ public final class MemberCommand implements Subcommand {
       return ExitCode.DONE;
     }
     return new CatchUpMonitor(context, members, target.id(), result).await(time, report);
+  }
+
+  static int list(RootCommand context) {
+    return new MemberListing(context).print(cluster(context, LIST_TIMEOUT));
   }
 
   /** What a change can set: the member's address and replica flag. Empty if it is not listed. */

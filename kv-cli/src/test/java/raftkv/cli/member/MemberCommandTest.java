@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
 import raftkv.client.fake.FakeCluster;
@@ -50,6 +51,17 @@ class MemberCommandTest {
     assertThat(fixture.call("member", "list", "-o", "json").out())
         .startsWith("{\"configuration_index\":2,\"from_leader\":true,\"voters\":3,")
         .contains("{\"node_id\":5,\"endpoint\":\"kv5:9001\",\"role\":\"replica\"");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"text", "json"})
+  void membersIsAnAliasOfList(String format) {
+    membership.put(4, "kv4:9001", MEMBER_ROLE_REPLICA);
+
+    Call alias = fixture.callAt(2, "members", "-o", format);
+
+    assertThat(alias.out()).contains("replica");
+    assertThat(alias).isEqualTo(fixture.callAt(2, "member", "list", "-o", format));
   }
 
   @Test
@@ -134,7 +146,6 @@ class MemberCommandTest {
     assertThat(again.code()).isZero();
   }
 
-  /** Node 2 stands for an earlier release, which reports only one address. */
   @Test
   void removePrintsTheAddressesForClients() {
     membership.report(1, one -> one.setEndpoint("private1:1").setClientEndpoint("public1:1"));

@@ -27,7 +27,7 @@ import raftkv.client.fake.FakeStore;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
 
-/** The commands status, members, transfer, upgrade, diagnose, hash and snapshot. */
+/** The commands status, transfer, upgrade, diagnose, hash and snapshot. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ClusterCommandsTest {
   private final CallFixture fixture = new CallFixture();
@@ -121,7 +121,7 @@ class ClusterCommandsTest {
     assertThat(status.code()).isEqualTo(3);
     assertThat(status.out()).contains("no answer");
     assertThat(status.err()).contains("Hint");
-    assertThat(fixture.call("members").code()).isEqualTo(3);
+    assertThat(fixture.call("members", "--timeout", "1s").code()).isEqualTo(3);
     Call hash = fixture.call("hash", "--timeout", "1s");
     assertThat(hash.code()).isEqualTo(3);
     assertThat(hash.out()).endsWith("\nno node answered\n").doesNotContain("equal");
@@ -246,34 +246,6 @@ class ClusterCommandsTest {
 
     assertThat(status.code()).isEqualTo(3);
     assertThat(status.out()).contains("no leader");
-  }
-
-  @Test
-  void membersAreThoseThatTheLeaderSees() {
-    fixture.cluster().lead(2, 2);
-
-    Call members = fixture.call("members");
-
-    assertThat(members.code()).isZero();
-    assertThat(members.err()).isEmpty();
-    assertThat(members.out()).containsPattern("2 +node2.internal:\\d+ +yes +up +yes");
-    assertThat(fixture.call("members", "-o", "json").out()).contains("\"from_leader\":true");
-  }
-
-  @Test
-  void membersWithoutALeaderSayWhoseViewItIs() {
-    Call members = fixture.callAt(3, "members");
-
-    assertThat(members.err()).contains("node 1 leads: this is what node 3 sees");
-  }
-
-  @Test
-  void membersFailIfNoLeaderResponds() {
-    fixture.cluster().node(1).stop();
-
-    Call members = fixture.timeOutAfter("no leader responded", "members");
-
-    assertThat(members.code()).isEqualTo(3);
   }
 
   @Test
