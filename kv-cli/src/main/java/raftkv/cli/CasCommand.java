@@ -91,7 +91,7 @@ final class CasCommand implements Subcommand {
     if (ttl == null) {
       return client.compareAndSet(key, condition(), wanted, flags.options());
     }
-    // CompareAndSet has no TTL, and an older server would ignore a new field.
+    // CompareAndSet has no TTL.
     TxnOperation put = TxnOperation.put(key, wanted).withTtl(ttl);
     TxnOperation get = TxnOperation.get(key);
     TxnResult result = client.txn(when(condition()).then(put, get).otherwise(get), flags.options());

@@ -7,7 +7,6 @@ import raftkv.cli.common.cluster.Pages;
 import raftkv.cli.common.options.RootCommand;
 import raftkv.client.DeletedKeys;
 import raftkv.client.KeyRange;
-import raftkv.client.Keys;
 import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.ListPage;
@@ -88,10 +87,7 @@ final class PrefixDeletion {
         return null;
       }
       for (KvEntry entry : page.entries()) {
-        // Prefers text, because earlier releases reject a binary bound.
-        boolean keepsText =
-            Keys.isBinary(entry.key()) && lastKey != null && !Keys.isBinary(lastKey);
-        lastKey = keepsText ? lastKey : entry.key();
+        lastKey = entry.key();
       }
     }
     return lastKey + '\0';

@@ -96,7 +96,7 @@ class OutputTest {
     Call call = fixture.callIntoPipe(full(), command.split(" "));
 
     assertThat(call.code()).isZero();
-    assertThat(call.err()).isEmpty();
+    assertThat(call.err().lines().filter(line -> !line.startsWith("Cluster health:"))).isEmpty();
   }
 
   @Test

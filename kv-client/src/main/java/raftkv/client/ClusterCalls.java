@@ -107,9 +107,7 @@ public final class ClusterCalls {
         timeout);
   }
 
-  /**
-   * The health of the whole cluster, as one node sees it. Earlier releases do not serve this call.
-   */
+  /** The health of the whole cluster, as one node sees it. */
   public CompletableFuture<HealthResponse> health(int endpoint, Duration timeout) {
     return once(
         engine.configured().get(endpoint),
@@ -128,8 +126,7 @@ public final class ClusterCalls {
   }
 
   /**
-   * One page of a node's time marks, which relate log indexes to wall-clock time. Earlier releases
-   * do not serve this call.
+   * One page of a node's time marks, which relate log indexes to wall-clock time.
    *
    * @param fromIndex the page starts with the last mark below it
    */
@@ -173,7 +170,7 @@ public final class ClusterCalls {
 
   /**
    * The keys, bytes and history under a prefix, by folder. Linearizable, so every node gives the
-   * same result. Earlier releases do not serve this call.
+   * same result.
    */
   public CompletableFuture<PrefixUsageResponse> prefixUsage(
       int endpoint, PrefixUsageRequest request, Duration timeout) {
@@ -184,7 +181,7 @@ public final class ClusterCalls {
         timeout);
   }
 
-  /** The busiest clients and prefixes of one node. Earlier releases do not serve this call. */
+  /** The busiest clients and prefixes of one node. */
   public CompletableFuture<TopResponse> top(int endpoint, TopRequest request, Duration timeout) {
     return once(
         engine.configured().get(endpoint), ClusterServiceGrpc.getTopMethod(), request, timeout);
@@ -200,8 +197,7 @@ public final class ClusterCalls {
   }
 
   /**
-   * Streams the log entries that one node has applied, for a continuous backup. Earlier releases do
-   * not serve this call.
+   * Streams the log entries that one node has applied, for a continuous backup.
    *
    * @param afterIndex the last index that the caller has; 0 to start at the cluster's current index
    */
@@ -231,7 +227,7 @@ public final class ClusterCalls {
 
   /**
    * Tells one node of a saved backup, of the archive's progress, or how old backups may get. The
-   * other members learn of it from that node. Earlier releases do not serve this call.
+   * other members learn of it from that node.
    */
   public CompletableFuture<ReportBackupResponse> reportBackup(
       int endpoint, ReportBackupRequest report, Duration timeout) {

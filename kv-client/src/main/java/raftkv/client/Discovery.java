@@ -174,7 +174,7 @@ final class Discovery {
   /** A client inside the peers' network may be unable to reach the address for clients. */
   private static List<String> addressesOf(Member member) {
     String forClients = member.getClientEndpoint();
-    return forClients.isEmpty() || forClients.equals(member.getEndpoint())
+    return forClients.equals(member.getEndpoint())
         ? List.of(member.getEndpoint())
         : List.of(forClients, member.getEndpoint());
   }

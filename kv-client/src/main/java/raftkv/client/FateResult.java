@@ -50,7 +50,7 @@ public record FateResult(Fate fate, long index, @Nullable Record answer, Answere
         AnsweredBy.of(response.getHeader(), false));
   }
 
-  /** Older servers tell only through the stored response. */
+  /** Once the node has loaded a snapshot, only the stored response tells. */
   static Optional<Boolean> conditionHeld(GetRequestOutcomeResponse response) {
     return switch (response.getResultCase()) {
       case DELETE -> Optional.of(response.getDelete().getSucceeded());

@@ -45,7 +45,7 @@ public final class KvException extends RuntimeException {
   /** Reason: a watch or cache reached a node of another cluster, for example after a restore. */
   public static final String CLUSTER_MISMATCH = "CLUSTER_MISMATCH";
 
-  /** Reason: a node runs an older version, so the cluster does not support this yet. */
+  /** Reason: the cluster's format level does not support this yet. */
   public static final String LEVEL_TOO_LOW = "LEVEL_TOO_LOW";
 
   /** Reason: the lease has expired, was revoked, or never existed. */

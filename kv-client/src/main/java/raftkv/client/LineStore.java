@@ -73,9 +73,7 @@ final class LineStore implements WaitingLine.Store {
                 });
   }
 
-  /**
-   * Reads the client's key, its predecessor and the holder. An older node returns the whole line.
-   */
+  /** Reads the client's key, its predecessor and the holder. */
   private TxnRequest neighbors(Place own) {
     TxnRequest.Builder request = TxnRequest.newBuilder();
     addList(request, prefix(name)).setKeysOnly(true).setOldest(true);
@@ -126,11 +124,9 @@ final class LineStore implements WaitingLine.Store {
 
   @Override
   public Runnable watch(String key, long fromIndex, Runnable deleted, Runnable interrupted) {
-    // Earlier releases can watch a binary key only through the prefix.
-    boolean exact = !Keys.isBinary(key);
-    KeyRange keys = exact ? KeyRange.key(key) : KeyRange.prefix(prefix(name));
-    Deletions receiver = new Deletions(exact ? deleted : interrupted, interrupted);
-    ResumingWatch watch = new ResumingWatch(engine, keys, WatchOptions.from(fromIndex), receiver);
+    Deletions receiver = new Deletions(deleted, interrupted);
+    ResumingWatch watch =
+        new ResumingWatch(engine, KeyRange.key(key), WatchOptions.from(fromIndex), receiver);
     watch.request(Long.MAX_VALUE);
     watch.start();
     return () -> {

@@ -23,11 +23,10 @@ public record ListPage(List<KvEntry> entries, String nextPageToken, AnsweredBy b
   }
 
   static ListPage of(ListResponse response) {
-    long index = response.getIndex();
     return new ListPage(
         KvEntry.all(response.getEntriesList()),
         response.getNextPageToken(),
         AnsweredBy.of(response.getHeader(), false),
-        index == 0 ? response.getHeader().getAppliedIndex() : index);
+        response.getIndex());
   }
 }

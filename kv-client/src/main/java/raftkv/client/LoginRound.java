@@ -3,7 +3,6 @@ package raftkv.client;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ErrorReader.ParsedError;
@@ -19,10 +18,6 @@ import raftkv.proto.etcd.AuthenticateResponse;
  * calls that wait for it decide whether there is another. Owned by the loop.
  */
 final class LoginRound {
-  /** The reasons of a cluster that is too old to have users. */
-  private static final Set<String> UNSUPPORTED =
-      Set.of(KvException.LEVEL_TOO_LOW, "METHOD_UNKNOWN", "UNIMPLEMENTED");
-
   // etcd's API identifies errors by their messages.
   private static final String NOT_ENABLED = "etcdserver: authentication is not enabled";
   private static final String WRONG_PASSWORD =
@@ -115,7 +110,8 @@ final class LoginRound {
   private void onError(ParsedError error) {
     CopyFailure failure = error.failure();
     engine.trace("login: " + failure.reason() + ", " + failure.text());
-    if (failure.text().equals(NOT_ENABLED) || UNSUPPORTED.contains(failure.reason())) {
+    // A cluster below format level 3 has no users.
+    if (failure.text().equals(NOT_ENABLED) || failure.reason().equals(KvException.LEVEL_TOO_LOW)) {
       succeeded.accept(new Token(""));
     } else if (failure.text().equals(WRONG_PASSWORD)) {
       ParsedError wrong = loginFailed("wrong user name or password");

@@ -69,9 +69,4 @@ public record PageRequest(
   public PageRequest after(ListPage page) {
     return new PageRequest(prefix, size, page.nextPageToken(), part, from, to, order);
   }
-
-  /** Whether nodes of the first release would ignore a part of it. */
-  boolean needsLevel2() {
-    return !from.isEmpty() || !to.isEmpty() || order == Order.DESCENDING;
-  }
 }

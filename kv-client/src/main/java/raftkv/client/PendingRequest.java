@@ -201,7 +201,7 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     if (engine.isTraced()) {
       engine.trace(operation.name() + " copy " + copy + " to " + node);
     }
-    CopyCallback callback = new CopyCallback(copy, endpoint, node, token, message);
+    CopyCallback callback = new CopyCallback(copy, endpoint, node, token);
     Operation.PipelineForm<Q, A> form = operation.form();
     if (style == CallStyle.PIPELINE && form != null) {
       node.pipeline()
@@ -233,14 +233,12 @@ final class PendingRequest<Q extends MessageLite, A, R> {
     private final int endpoint;
     private final NodeChannel connection;
     private final Token token;
-    private final Q message;
 
-    CopyCallback(int copy, int endpoint, NodeChannel connection, Token token, Q message) {
+    CopyCallback(int copy, int endpoint, NodeChannel connection, Token token) {
       this.connection = connection;
       this.copy = copy;
       this.endpoint = endpoint;
       this.token = token;
-      this.message = message;
     }
 
     @Override
@@ -254,11 +252,10 @@ final class PendingRequest<Q extends MessageLite, A, R> {
 
     @Override
     public void onFailure(ErrorReader.ParsedError error) {
-      ErrorReader.ParsedError explained = KeyFields.explain(error, message);
       // Never directly: a call may fail while it is being sent, in the middle of a step.
       engine
           .loop()
-          .executeIfOpen(() -> failed(copy, endpoint, connection, retryingAfterLogin(explained)));
+          .executeIfOpen(() -> failed(copy, endpoint, connection, retryingAfterLogin(error)));
     }
 
     /** The retry keeps the write's identity, so it still takes effect at most once. */

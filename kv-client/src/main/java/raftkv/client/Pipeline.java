@@ -28,11 +28,10 @@ import raftkv.proto.kv.v1.PipelineResponse;
  *   end of the stream               sent without an answer       waiting here
  *   orderly (has our details)       not read: as the node says   not sent
  *   broken                          unknown                      not sent
- *   the node has no pipelines       sent as unary calls          sent as unary calls
  *   too large for a proxy           unknown                      not sent
  * </pre>
  *
- * <p>After the last two, all requests are unary calls. A proxy limits the sum of a stream's
+ * <p>After the last case, all requests are unary calls. A proxy limits the sum of a stream's
  * requests, so only a call of its own shows whether a request is too large.
  *
  * <p>A stream is authenticated by the token that opened it. After a new login it is half-closed, so
@@ -58,7 +57,7 @@ final class Pipeline {
   /** For the requests that wait: only here is it known that they were not sent. */
   private final SharedTimer deadlines;
 
-  private boolean unsupported;
+  private boolean isLimitedByProxy;
   private boolean flushPlanned;
 
   /** A request, ready to be sent on the stream or as a unary call. */
@@ -99,7 +98,7 @@ final class Pipeline {
    * Sends a request as soon as possible. One that still waits at its deadline fails as not sent.
    */
   void call(QueuedCall<?, ?> request) {
-    if (unsupported) {
+    if (isLimitedByProxy) {
       request.sendUnary(node, loop.nowNanos());
       return;
     }
@@ -224,25 +223,17 @@ final class Pipeline {
   }
 
   /**
-   * Ends or sends again what the stream leaves behind.
+   * Fails the requests that the stream leaves behind.
    *
    * @param error what its end says of the requests that were sent and got no answer
-   * @param unknownMethod whether the node does not know pipelines
    */
-  private void onStreamEnd(Stream ended, ErrorReader.ParsedError error, boolean unknownMethod) {
+  private void onStreamEnd(Stream ended, ErrorReader.ParsedError error) {
     List<QueuedCall<?, ?>> unanswered = ended.sent.takeAll();
     List<QueuedCall<?, ?>> unsent = List.of();
     if (stream == ended) {
       stream = null;
       unsent = List.copyOf(waiting);
       waiting.clear();
-    }
-    unsupported |= unknownMethod;
-    if (unknownMethod) {
-      long now = loop.nowNanos();
-      unanswered.forEach(request -> request.sendUnary(node, now));
-      unsent.forEach(request -> request.sendUnary(node, now));
-      return;
     }
     ErrorReader.ParsedError notSent = forUnsent(error);
     unanswered.forEach(request -> request.callback().onFailure(error));
@@ -315,22 +306,12 @@ final class Pipeline {
       answered = true;
       for (PipelineAnswer answer : message.getAnswersList()) {
         QueuedCall<?, ?> request = sent.take(answer.getId());
-        if (request != null && isUnknown(answer)) {
-          request.sendUnary(node, loop.nowNanos());
-        } else if (request != null) {
+        if (request != null) {
           request.onAnswer(answer);
         }
       }
       call.request(1);
       flush();
-    }
-
-    /**
-     * An older node finds no call in one that is new to it. Its refusal of a unary call says more.
-     */
-    private static boolean isUnknown(PipelineAnswer answer) {
-      return answer.hasError()
-          && ErrorReader.read(answer.getError()).failure().reason().equals("CALL_MISSING");
     }
 
     private void end(Status status, @Nullable Metadata trailers) {
@@ -340,12 +321,11 @@ final class Pipeline {
         return;
       }
       ErrorReader.ParsedError error = node.errorOf(status, trailers, tracer);
-      boolean unknownMethod = status.getCode() == Status.Code.UNIMPLEMENTED && !answered;
       if (error.isTooLargeForProxy()) {
-        unsupported = true;
+        isLimitedByProxy = true;
         error = ErrorReader.ParsedError.of(CopyFailure.lost(error.failure().text()));
       }
-      onStreamEnd(this, error, unknownMethod);
+      onStreamEnd(this, error);
     }
   }
 }

@@ -1,10 +1,7 @@
 package raftkv.client;
 
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
-import raftkv.client.session.Outcome;
-import raftkv.client.session.Recovery;
 import raftkv.client.session.RequestId;
 import raftkv.client.session.RequestKind;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
@@ -37,10 +34,7 @@ final class Reads {
         new Operation.PipelineForm<>(PipelineCall.Builder::setGet, PipelineAnswer::getGet),
         request.setRead(options(mode)).setAtIndex(mode.atIndex()).build(),
         GetResponse::getHeader,
-        response -> {
-          checkUnderstood(response.getAtIndex() == mode.atIndex());
-          return GetResult.of(response);
-        });
+        GetResult::of);
   }
 
   static Operation<ListRequest, ListResponse, ListPage> list(PageRequest page, ReadMode mode) {
@@ -69,17 +63,13 @@ final class Reads {
           request::setTo,
           request::setBinaryKeys);
     }
-    boolean isNew = page.needsLevel2() || request.hasBinaryKeys() || mode.atIndex() != 0;
     return new Operation<>(
         KvServiceGrpc.getListMethod(),
         RequestKind.READ,
         new Operation.PipelineForm<>(PipelineCall.Builder::setList, PipelineAnswer::getList),
         request.build(),
         ListResponse::getHeader,
-        response -> {
-          checkUnderstood(!isNew || response.getIndex() != 0);
-          return ListPage.of(response);
-        });
+        ListPage::of);
   }
 
   static Operation<CountRequest, CountResponse, CountResult> count(KeyRange keys, ReadMode mode) {
@@ -87,34 +77,13 @@ final class Reads {
         CountRequest.newBuilder().setRead(options(mode)).setAtIndex(mode.atIndex());
     KeyFields.setRange(
         keys, request::setPrefix, request::setFrom, request::setTo, request::setBinaryKeys);
-    boolean isNew =
-        !(keys instanceof KeyRange.Prefix) || request.hasBinaryKeys() || mode.atIndex() != 0;
     return new Operation<>(
         KvServiceGrpc.getCountMethod(),
         RequestKind.READ,
         new Operation.PipelineForm<>(PipelineCall.Builder::setCount, PipelineAnswer::getCount),
         request.build(),
         CountResponse::getHeader,
-        response -> {
-          checkUnderstood(!isNew || response.getIndex() != 0);
-          return CountResult.of(response);
-        });
-  }
-
-  /**
-   * Nodes of the first release ignore the newer fields of a read, and answer another question.
-   * Their response lacks the field that confirms them.
-   */
-  private static void checkUnderstood(boolean confirmed) {
-    if (!confirmed) {
-      throw new KvException(
-          KvException.LEVEL_TOO_LOW,
-          Outcome.NOT_APPLIED,
-          Recovery.NONE,
-          "the responding node runs an older version that does not support this read",
-          null,
-          Map.of());
-    }
+        CountResult::of);
   }
 
   static Operation<GetRequestOutcomeRequest, GetRequestOutcomeResponse, FateResult> fateOf(

@@ -368,7 +368,7 @@ final class ResumingWatch implements Endpoint.Movable {
           .executeIfOpen(
               () -> {
                 if (stream == this) {
-                  onError(KeyFields.explain(node.errorOf(status, trailers, tracer), message()));
+                  onError(node.errorOf(status, trailers, tracer));
                 }
               });
     }

@@ -125,10 +125,7 @@ final class Writes {
     return txn(txn, options, TxnResult::of);
   }
 
-  /**
-   * A put with a lifetime is a transaction of one operation. A node of the first release would
-   * ignore the lifetime of a plain put, and the key would stay for ever; transactions it refuses.
-   */
+  /** A put with a lifetime is a transaction of one operation. */
   static Operation<TxnRequest, TxnResponse, PutResult> put(
       TxnOperation.Put put, WriteOptions options) {
     return txn(Txn.of(put), options, PutResult::of);

@@ -69,23 +69,6 @@ class PipelineClientTest {
     assertThat(node(1).pipelinesOpened()).isZero();
   }
 
-  @Test
-  void serverWithoutPipelinesGetsSeparateCalls() {
-    for (int id = 1; id <= 3; id++) {
-      node(id).withoutPipelines();
-    }
-
-    puts(50).forEach(CompletableFuture::join);
-
-    assertThat(fixture.cluster().store().applied()).hasSize(50).doesNotHaveDuplicates();
-    assertThat(node(1).received()).hasSize(50);
-    assertThat(node(2).received()).isEmpty();
-    put(50).join();
-    assertThat(node(1).pipelinesRefused())
-        .as("the client asks for a pipeline only once")
-        .isEqualTo(1);
-  }
-
   /**
    * The fate of the sent writes is unknown, so the client sends them to another node with the same
    * numbers.

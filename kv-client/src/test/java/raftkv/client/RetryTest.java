@@ -263,7 +263,7 @@ class RetryTest {
     assertThat(given.isTransient()).isTrue();
   }
 
-  /** Up to release 1.3.0, a node says NOT_APPLIED even if it has not looked at the session. */
+  /** A node of 1.7.0 may say NOT_APPLIED even if it has not looked at the session. */
   @Test
   void refusalThatPrecedesTheSessionIsUnknownForAGivenId() {
     KvClient pinned = fixture.clientForOneRound(1);

@@ -81,7 +81,6 @@ class TxnTest {
     assertThat(sent.getClientId()).isEmpty();
   }
 
-  /** An old node would drop the unknown field of a put, and the key would never end. */
   @Test
   void putWithALifetimeIsSentAsATransaction() {
     PutResult put = fixture.client().putWithTtl("k", "v", Duration.ofSeconds(30));

@@ -120,7 +120,8 @@ public final class ClusterActivity {
         }
       } catch (KvException failure) {
         throwIfDenial(failure);
-        activity.missing.add(new Missing(cluster.endpoints().get(i), reasonOf(failure)));
+        String reason = failure.reason() + ": " + failure.getMessage();
+        activity.missing.add(new Missing(cluster.endpoints().get(i), reason));
       }
     }
     if (members != null) {
@@ -185,16 +186,5 @@ public final class ClusterActivity {
     if (failure.reason().equals(KvException.NOT_PERMITTED)) {
       throw failure;
     }
-  }
-
-  /** Whether the node runs a release without the call. */
-  public static boolean isOld(KvException failure) {
-    return List.of("UNIMPLEMENTED", "METHOD_UNKNOWN").contains(failure.reason());
-  }
-
-  private static String reasonOf(KvException failure) {
-    return isOld(failure)
-        ? "it runs an earlier release, which does not count its load"
-        : failure.reason() + ": " + failure.getMessage();
   }
 }

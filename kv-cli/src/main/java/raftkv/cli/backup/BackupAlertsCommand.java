@@ -13,7 +13,6 @@ import raftkv.cli.common.cluster.BackupReports;
 import raftkv.cli.common.options.DurationText;
 import raftkv.cli.common.options.RootCommand;
 import raftkv.cli.common.output.Json;
-import raftkv.client.KvException;
 import raftkv.proto.kv.v1.ReportBackupRequest;
 
 /** Tells the cluster which backups to expect. */
@@ -64,15 +63,7 @@ public final class BackupAlertsCommand implements Subcommand {
       text = "the cluster warns if the last backup is older than " + age;
     }
     Duration timeout = shared.timeoutOr(BackupReports.TIMEOUT);
-    try {
-      BackupReports.send(shared.cluster(), 0, report.build(), timeout);
-    } catch (KvException refused) {
-      if (!BackupReports.isUnsupported(refused)) {
-        throw refused;
-      }
-      shared.note("backup-alerts: the nodes are too old to warn about backups: upgrade them");
-      return ExitCode.REFUSED;
-    }
+    BackupReports.send(shared.cluster(), 0, report.build(), timeout);
     shared.print(
         text,
         age == null

@@ -96,17 +96,15 @@ final class BackupTransfer {
     return clusterId;
   }
 
-  /** The backup is good even if this fails. A node of an earlier release has counted it already. */
+  /** The backup is good even if this fails. */
   void reportSaved() {
     ReportBackupRequest saved = ReportBackupRequest.newBuilder().setBackupSaved(true).build();
     try {
       BackupReports.send(root.cluster(), sender, saved, BackupReports.TIMEOUT);
     } catch (KvException refused) {
-      if (!BackupReports.isUnsupported(refused)) {
-        root.note(
-            "warning: the backup is saved, but the cluster does not know of it: "
-                + refused.getMessage());
-      }
+      root.note(
+          "warning: the backup is saved, but the cluster does not know of it: "
+              + refused.getMessage());
     }
   }
 

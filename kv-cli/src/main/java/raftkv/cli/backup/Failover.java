@@ -9,7 +9,6 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.backup.Archiver.Restored;
 import raftkv.cli.backup.Archiver.WrongCluster;
-import raftkv.cli.common.cluster.BackupReports;
 import raftkv.client.KvException;
 import raftkv.client.session.CopyFailure;
 
@@ -43,7 +42,6 @@ final class Failover {
 
   private int nextEndpoint;
   private boolean isServed;
-  private boolean wasServed;
 
   /** Why a stream has ended. The cause is null if the member was silent, or sent nonsense. */
   record Failure(String endpoint, String text, @Nullable RuntimeException cause) {
@@ -57,6 +55,10 @@ final class Failover {
 
     private boolean isDenial() {
       return DENIALS.stream().anyMatch(this::is);
+    }
+
+    private boolean isPermanent() {
+      return cause instanceof WrongCluster || isDenial();
     }
   }
 
@@ -90,7 +92,6 @@ final class Failover {
 
   void onServed() {
     isServed = true;
-    wasServed = true;
     compactedNanos = null;
     failures.clear();
     log.clear(MEMBERS);
@@ -111,7 +112,7 @@ final class Failover {
    * Returns true if no member has the next entry, and false after a pause if another round may
    * help.
    *
-   * @throws WrongCluster if the members belong to another cluster, or cannot stream their log
+   * @throws WrongCluster if the members belong to another cluster
    * @throws KvException if they deny access
    */
   boolean endRound() throws InterruptedException {
@@ -134,7 +135,7 @@ final class Failover {
   }
 
   private void throwIfPermanent(List<Failure> responses) {
-    if (responses.isEmpty() || !responses.stream().allMatch(this::isPermanent)) {
+    if (responses.isEmpty() || !responses.stream().allMatch(Failure::isPermanent)) {
       return;
     }
     Failure first =
@@ -145,14 +146,5 @@ final class Failover {
     throw first.isDenial() || first.cause() instanceof Restored
         ? Objects.requireNonNull(first.cause())
         : new WrongCluster(first.endpoint() + ": " + first.text());
-  }
-
-  /** During a rolling upgrade, the only members that can stream may be down for a moment. */
-  private boolean isPermanent(Failure failure) {
-    return failure.cause() instanceof WrongCluster
-        || failure.isDenial()
-        || (failure.cause() instanceof KvException refused
-            && BackupReports.isUnsupported(refused)
-            && !wasServed);
   }
 }

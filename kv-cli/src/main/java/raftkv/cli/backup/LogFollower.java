@@ -14,7 +14,6 @@ import raftkv.cli.backup.Failover.Failure;
 import raftkv.cli.backup.Failover.UnconfirmedException;
 import raftkv.cli.backup.RestoreRecords.Restore;
 import raftkv.cli.common.FileError;
-import raftkv.cli.common.cluster.BackupReports;
 import raftkv.cli.common.cluster.Futures;
 import raftkv.client.KvException;
 import raftkv.proto.kv.v1.FollowLogResponse;
@@ -135,10 +134,6 @@ final class LogFollower {
       } catch (WrongCluster | UnconfirmedException wrong) {
         return failure(wrong);
       } catch (KvException ended) {
-        if (BackupReports.isUnsupported(ended)) {
-          return new Failure(
-              address, "it runs an older version, which cannot stream its log: upgrade it", ended);
-        }
         return failure(ended.reason().equals(HistoryCheck.FUTURE_INDEX) ? otherHistory() : ended);
       }
     }

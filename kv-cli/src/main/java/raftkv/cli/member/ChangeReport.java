@@ -21,7 +21,7 @@ record ChangeReport(RootCommand context, int nodeId, boolean changed) {
             .map(member -> MemberText.role(member.getRole()))
             .orElse(REMOVED);
     String endpoints =
-        members.stream().map(ChangeReport::forClients).collect(Collectors.joining(","));
+        members.stream().map(Member::getClientEndpoint).collect(Collectors.joining(","));
     context
         .printer()
         .printVerbatim(
@@ -34,11 +34,6 @@ record ChangeReport(RootCommand context, int nodeId, boolean changed) {
                 .with("voters", MemberText.voters(members))
                 .with("endpoints", endpoints));
     warnIfEven(members);
-  }
-
-  /** Releases before 1.3.0 report only the address for peers. */
-  private static String forClients(Member member) {
-    return member.getClientEndpoint().isEmpty() ? member.getEndpoint() : member.getClientEndpoint();
   }
 
   private String sentence(String role, String endpoints) {

@@ -11,11 +11,9 @@ import raftkv.units.ByteSizes;
 public final class MemberText {
   private MemberText() {}
 
-  /** The name of a role. Releases that report none have only voters. */
+  /** The name of a role. */
   public static String role(MemberRole role) {
-    return role == MemberRole.MEMBER_ROLE_UNSPECIFIED
-        ? "voter"
-        : role.name().replace("MEMBER_ROLE_", "").toLowerCase(Locale.ROOT);
+    return role.name().replace("MEMBER_ROLE_", "").toLowerCase(Locale.ROOT);
   }
 
   /** A member's lag, or "-" if unknown: a leader knows nothing about one that it never reached. */

@@ -36,7 +36,7 @@ public record HealthReport(HealthResponse health, boolean hasFailed) {
   /**
    * Asks the best-informed node of the view.
    *
-   * @return waits for the report, which is null if no node that responded supports the call
+   * @return waits for the report, which is null if no node has responded
    */
   public static Supplier<@Nullable HealthReport> ask(
       ClusterView view, ClusterCalls cluster, Duration timeout) {
@@ -106,7 +106,6 @@ public record HealthReport(HealthResponse health, boolean hasFailed) {
       String label = problem.getWarning() ? "  warning: " : "  problem: ";
       terminal.message(label + problem.getDescription() + "; see " + problem.getRunbook());
     }
-    // Earlier releases do not report backups.
     if (health.hasBackups()) {
       terminal.message(backups());
     }

@@ -194,17 +194,13 @@ public final class StatusCommand implements Subcommand {
   }
 
   private @Nullable String reportedProblem(Attempt attempt, ClusterView view) {
-    boolean wholeCluster = awaited == Awaited.CLUSTER;
-    if (!view.supportsHealth()) {
-      return wholeCluster && !view.includesAll(attempt.members())
-          ? "these nodes are too old to report on the others: list all members in --endpoints"
-          : null;
-    }
     HealthReport health = attempt.health();
     if (health == null || health.hasFailed()) {
       return "the health check failed";
     }
-    return wholeCluster ? health.clusterProblem() : health.firstProblem(view::hasStatusOf);
+    return awaited == Awaited.CLUSTER
+        ? health.clusterProblem()
+        : health.firstProblem(view::hasStatusOf);
   }
 
   private static void print(RootCommand shared, Attempt attempt) {

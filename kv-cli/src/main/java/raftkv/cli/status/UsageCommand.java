@@ -81,10 +81,6 @@ public final class UsageCommand implements Subcommand {
             .setLimit(limit)
             .build();
     PrefixUsageResponse usage = fetch(shared.cluster(), request, shared.timeoutOr(DEFAULT_TIMEOUT));
-    if (usage == null) {
-      shared.note("usage: the nodes that respond run an earlier release; upgrade one of them");
-      return ExitCode.REFUSED;
-    }
     Json json =
         new Json()
             .with("folders", usage.getFoldersList().stream().map(UsageCommand::json).toList())
@@ -97,11 +93,8 @@ public final class UsageCommand implements Subcommand {
     return ExitCode.DONE;
   }
 
-  /**
-   * Returns the usage from the first endpoint that can serve it, or null if all nodes that respond
-   * run an earlier release.
-   */
-  private static @Nullable PrefixUsageResponse fetch(
+  /** Returns the usage from the first endpoint that can serve it. */
+  private static PrefixUsageResponse fetch(
       ClusterCalls cluster, PrefixUsageRequest request, Duration timeout) {
     RemainingTime time = new RemainingTime(timeout);
     // A node that hangs must not use up the time, so those that respond are asked first.
@@ -112,21 +105,15 @@ public final class UsageCommand implements Subcommand {
             .sorted(Comparator.comparing(i -> view.statuses().get(i) == null))
             .toList();
     KvException first = null;
-    boolean hasOldNode = false;
     for (int endpoint : endpoints) {
       try {
         return Futures.on(cluster.prefixUsage(endpoint, request, time.atMost(timeout)));
       } catch (KvException failure) {
         ClusterActivity.throwIfDenial(failure);
-        hasOldNode |= ClusterActivity.isOld(failure);
-        boolean isTelling = !hasOldNode || view.statuses().get(endpoint) != null;
-        first = first == null && !ClusterActivity.isOld(failure) && isTelling ? failure : first;
+        first = first == null ? failure : first;
       }
     }
-    if (first != null) {
-      throw first;
-    }
-    return null;
+    throw Objects.requireNonNull(first);
   }
 
   private static String text(PrefixUsageResponse usage) {

@@ -14,7 +14,7 @@ import picocli.CommandLine.ParentCommand;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
-import raftkv.cli.common.cluster.ClusterLimits;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.cli.common.options.PrefixArgument;
 import raftkv.cli.common.options.RootCommand;
 import raftkv.cli.common.output.Json;
@@ -94,7 +94,7 @@ public final class SyncCommand implements Subcommand {
   }
 
   private static LoadEntry.Limits entryLimits(RootCommand shared) {
-    AdjustableLimits limits = ClusterLimits.read(shared.client());
+    AdjustableLimits limits = Futures.on(shared.client().cluster().limits()).getLimits();
     return limits.hasMaxKeyBytes()
         ? new LoadEntry.Limits((int) limits.getMaxKeyBytes(), (int) limits.getMaxValueBytes())
         : LoadEntry.Limits.LARGEST;

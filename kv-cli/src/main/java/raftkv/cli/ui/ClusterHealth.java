@@ -93,9 +93,6 @@ final class ClusterHealth {
     if (report != null) {
       return of(report);
     }
-    if (view.anyAnswered()) {
-      return new Verdict(Tone.NEUTRAL, "Health unknown", "the nodes run an earlier release");
-    }
     KvException tls = view.tlsFailure();
     String advice = tls == null ? "" : "; " + AccessAdvice.of(tls);
     String endpoints = String.join(", ", cluster.endpoints());

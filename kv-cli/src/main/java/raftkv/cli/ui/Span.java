@@ -81,7 +81,7 @@ record Span(ByteString from, @Nullable ByteString to) {
     return END_ORDER.compare(from, to) >= 0;
   }
 
-  /** The simplest form, which earlier releases understand too. The span must not be empty. */
+  /** The simplest form. The span must not be empty. */
   KeyRange keys() {
     String first = Keys.of(from.toByteArray());
     if (equals(prefix(first))) {

@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import raftkv.cli.activity.ClusterActivity;
 import raftkv.cli.common.cluster.Futures;
 import raftkv.client.AnsweredBy;
 import raftkv.client.CountResult;
@@ -72,10 +71,10 @@ record Store(KvClient client, ClusterHealth health, String user, boolean isReadO
       roles =
           Futures.on(client.auth().isEnabled()) ? Futures.on(client.auth().rolesOf(user)) : null;
     } catch (KvException failure) {
-      if (failure.isTransient() && !ClusterActivity.isOld(failure)) {
+      if (failure.isTransient()) {
         throw failure;
       }
-      // An earlier release, or an operator's certificate, which needs no user.
+      // A format level without users, or an operator's certificate, which needs no user.
       return all;
     }
     if (roles == null || roles.contains("root")) {

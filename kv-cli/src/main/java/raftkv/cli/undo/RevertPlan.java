@@ -19,7 +19,7 @@ import java.util.Iterator;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
-import raftkv.cli.common.cluster.ClusterLimits;
+import raftkv.cli.common.cluster.Futures;
 import raftkv.cli.common.cluster.LockKeys;
 import raftkv.cli.load.LoadFile;
 import raftkv.client.KeyRange;
@@ -337,7 +337,7 @@ public final class RevertPlan implements AutoCloseable {
   /** Asks the cluster for its limits, if they matter. Called after {@link #compare}. */
   public void readLimits(KvClient client) {
     if (!isAtomic()) {
-      limits = TxnLimits.of(ClusterLimits.read(client));
+      limits = TxnLimits.of(Futures.on(client.cluster().limits()).getLimits());
     }
   }
 

@@ -23,7 +23,7 @@ import raftkv.units.TimeSearch;
 
 /**
  * Converts between indexes and times, with the time marks of several nodes. One node's marks fill
- * the gaps that another has from being down, partitioned or on an earlier release.
+ * the gaps that another has from being down or partitioned.
  */
 public final class Timeline {
   /** A node's clock is corrected if it is further than this from the median of the nodes. */
@@ -151,10 +151,7 @@ public final class Timeline {
           problems.add(endpoint + " is not a member of this cluster");
         }
       } catch (KvException failure) {
-        problems.add(
-            List.of("METHOD_UNKNOWN", "UNIMPLEMENTED").contains(failure.reason())
-                ? endpoint + " runs an earlier release, which keeps no time marks"
-                : endpoint + " sent no time marks: " + failure.reason());
+        problems.add(endpoint + " sent no time marks: " + failure.reason());
       }
     }
     return new Timeline(nodes, problems);

@@ -366,14 +366,6 @@ class ArchiverTest {
   }
 
   @Test
-  void saysThatOlderNodesNeedAnUpgrade() {
-    Call refused = fixture.call("backup", "--follow", directory.toString());
-
-    assertThat(refused.code()).isEqualTo(5);
-    assertThat(refused.err()).contains("runs an older version");
-  }
-
-  @Test
   void rejectsOptionsThatDoNotFit() throws IOException {
     String file = Files.createFile(directory.resolve("file")).toString();
 

@@ -106,9 +106,6 @@ class BackupCommandTest {
         .singleElement()
         .matches(ReportBackupRequest::getBackupSaved);
 
-    fixture.cluster().backupReportStatus = Status.UNIMPLEMENTED;
-    assertThat(fixture.call("backup", "--force", file()).err()).doesNotContain("warning");
-
     fixture.cluster().backupReportStatus = Status.UNAVAILABLE;
     Call unreported = fixture.call("backup", "--force", file());
     assertThat(unreported.code()).isZero();
@@ -130,10 +127,6 @@ class BackupCommandTest {
             ReportBackupRequest.newBuilder().setMaxAgeMs(7_200_000).build(),
             ReportBackupRequest.newBuilder().setMaxAgeMs(0).build(),
             ReportBackupRequest.newBuilder().setArchiveIndex(0).build());
-    fixture.cluster().backupReportStatus = Status.UNIMPLEMENTED;
-    Call tooOld = fixture.call("backup-alerts", "--retire-archiver");
-    assertThat(tooOld.code()).isEqualTo(5);
-    assertThat(tooOld.err()).contains("upgrade them");
   }
 
   @Test

@@ -174,15 +174,6 @@ class HealthReportTest {
   }
 
   @Test
-  void earlierReleaseLeadsAndAnUpgradedFollowerJudges() {
-    assertThat(fixture.call("status").err()).isEmpty();
-
-    fixture.cluster().node(3).report(HEALTHY);
-
-    assertThat(fixture.call("status").err()).contains("healthy (all is well)");
-  }
-
-  @Test
   void waitIsForTheProblemsOfTheQueriedNodesButNotForWarnings() {
     report(problemOfNode3(true));
     assertThat(fixture.call("status", "--wait", "healthy").code()).isZero();
@@ -215,14 +206,6 @@ class HealthReportTest {
             .build());
 
     assertThat(fixture.timeOutAfter("waiting: stuck", 2, "status --wait cluster").code())
-        .isEqualTo(3);
-  }
-
-  @Test
-  void waitForClusterOfAnEarlierReleaseNeedsAllMembersAsEndpoints() {
-    assertThat(fixture.call("status", "--wait", "cluster").code()).isZero();
-
-    assertThat(fixture.timeOutAfter("list all members", 2, "status --wait cluster").code())
         .isEqualTo(3);
   }
 

@@ -93,7 +93,7 @@ class TopAndUsageTest {
 
     assertThat(call.code()).isEqualTo(3);
     assertThat(call.out()).contains("\"nodes\":2,", "\"requests_per_second\":80.000");
-    assertThat(call.err()).contains(fixture.cluster().node(2).endpoint() + ": it runs an earlier");
+    assertThat(call.err()).contains(fixture.cluster().node(2).endpoint() + ": NOT_READY");
     assertThat(fixture.callAt(1, "top").code()).as("one node alone").isZero();
   }
 
@@ -131,9 +131,9 @@ class TopAndUsageTest {
 
   @Test
   void usageComesFromAMemberThatServesIt() {
-    Call old = fixture.call("usage");
-    assertThat(old.code()).isEqualTo(5);
-    assertThat(old.err()).contains("earlier release");
+    Call unserved = fixture.call("usage");
+    assertThat(unserved.code()).isEqualTo(3);
+    assertThat(unserved.err()).contains("NOT_READY");
 
     FolderUsage.Builder folder =
         FolderUsage.newBuilder().setKeys(2).setLiveBytes(2_048).setHistoryVersions(1);

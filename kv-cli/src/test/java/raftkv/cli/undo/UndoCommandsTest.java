@@ -65,7 +65,7 @@ class UndoCommandsTest {
     for (int i = 0; i < pairs.length; i += 2) {
       marks.addMarksBuilder().setIndex(pairs[i]).setTimeMs(pairs[i + 1] * 1_000);
     }
-    // The other nodes run an earlier release.
+    // The other nodes send none.
     fixture.cluster().node(2).report(marks.build());
   }
 
@@ -136,7 +136,7 @@ class UndoCommandsTest {
   @Test
   void aTimeInAGapIsRefusedUnlessTheKeysDidNotChangeThere() {
     makeMistakes();
-    assertThat(call("revert app/a --to 5m").err()).contains("runs an earlier release");
+    assertThat(call("revert app/a --to 5m").err()).contains("sent no time marks: NOT_READY");
     mark(3, 60, 3, 600, 4, 900, 7, 901);
 
     Call gap = call("revert app/a --to 5m");

@@ -16,6 +16,8 @@ import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
 import raftkv.proto.kv.v1.FinishUpgradeRequest;
 import raftkv.proto.kv.v1.FinishUpgradeResponse;
+import raftkv.proto.kv.v1.GetLimitsRequest;
+import raftkv.proto.kv.v1.GetLimitsResponse;
 import raftkv.proto.kv.v1.HealthRequest;
 import raftkv.proto.kv.v1.HealthResponse;
 import raftkv.proto.kv.v1.Member;
@@ -87,9 +89,6 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
                 leads && node.cluster().level() == 1 ? "level 2 follows in 9.00 s" : "")
             .setContactAgeMs(role == MemberRole.MEMBER_ROLE_REMOVED ? 60_000 : 5)
             .setElectionTimeoutMaxMs(300);
-    if (node.health() != null) {
-      status.setDiskFreeBytes(1L << 30);
-    }
     return leadership.leaderId() == 0 ? status.setCondition("no leader").build() : status.build();
   }
 
@@ -107,7 +106,7 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
   public void timeMarks(TimeMarksRequest request, StreamObserver<TimeMarksResponse> observer) {
     TimeMarksResponse marks = node.timeMarks();
     if (marks == null) {
-      super.timeMarks(request, observer);
+      observer.onError(notReady());
     } else {
       node.onStatus(() -> marks.toBuilder().setHeader(node.header()).build(), observer);
     }
@@ -241,7 +240,7 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
   public void top(TopRequest request, StreamObserver<TopResponse> observer) {
     TopResponse top = node.top();
     if (top == null) {
-      super.top(request, observer);
+      observer.onError(notReady());
     } else {
       node.onStatus(() -> top.toBuilder().setHeader(node.header()).build(), observer);
     }
@@ -252,10 +251,19 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
       PrefixUsageRequest request, StreamObserver<PrefixUsageResponse> observer) {
     PrefixUsageResponse usage = node.usage();
     if (usage == null) {
-      super.prefixUsage(request, observer);
+      observer.onError(notReady());
     } else {
       node.onStatus(() -> usage, observer);
     }
+  }
+
+  private static RuntimeException notReady() {
+    return Refusal.of(Status.Code.UNAVAILABLE, "NOT_READY").exception();
+  }
+
+  @Override
+  public void getLimits(GetLimitsRequest request, StreamObserver<GetLimitsResponse> observer) {
+    node.onStatus(() -> GetLimitsResponse.newBuilder().setHeader(node.header()).build(), observer);
   }
 
   @Override

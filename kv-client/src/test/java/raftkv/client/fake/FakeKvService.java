@@ -50,11 +50,7 @@ final class FakeKvService extends KvServiceGrpc.KvServiceImplBase {
 
   @Override
   public StreamObserver<PipelineRequest> pipeline(StreamObserver<PipelineResponse> observer) {
-    return node.hasPipelines() ? node.opened(new FakePipeline(this, observer)) : none(observer);
-  }
-
-  private StreamObserver<PipelineRequest> none(StreamObserver<PipelineResponse> observer) {
-    return super.pipeline(observer);
+    return node.opened(new FakePipeline(this, observer));
   }
 
   @Override

@@ -48,7 +48,13 @@ public final class FakeMembership {
 
   /** The members in the order of their ids. */
   public synchronized List<Member> members() {
-    return List.copyOf(members.values());
+    return members.values().stream().map(FakeMembership::withClientEndpoint).toList();
+  }
+
+  private static Member withClientEndpoint(Member member) {
+    return member.getClientEndpoint().isEmpty()
+        ? member.toBuilder().setClientEndpoint(member.getEndpoint()).build()
+        : member;
   }
 
   /** The number of requests for the member list so far. */
@@ -93,7 +99,7 @@ public final class FakeMembership {
     return MemberChangeResult.newBuilder()
         .setChanged(!satisfied)
         .setConfigurationIndex(index)
-        .addAllMembers(members.values())
+        .addAllMembers(members())
         .build();
   }
 

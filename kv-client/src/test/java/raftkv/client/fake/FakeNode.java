@@ -27,6 +27,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.condition.OS;
 import raftkv.proto.kv.v1.HealthResponse;
+import raftkv.proto.kv.v1.HealthState;
 import raftkv.proto.kv.v1.PrefixUsageResponse;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.proto.kv.v1.TimeMarksResponse;
@@ -49,7 +50,6 @@ public final class FakeNode implements AutoCloseable {
   private final List<FakeWatch> watches = new ArrayList<>();
   private int pipelinesOpened;
   private int leaderQuestions;
-  private int pipelinesRefused;
   private boolean hung;
   private volatile boolean ready = true;
   private final AtomicInteger healthChecks = new AtomicInteger();
@@ -57,12 +57,12 @@ public final class FakeNode implements AutoCloseable {
   private CompletableFuture<Void> membersGate = CompletableFuture.completedFuture(null);
   private long lag;
   private String condition = "";
-  private @Nullable HealthResponse health;
+  private HealthResponse health =
+      HealthResponse.newBuilder().setState(HealthState.HEALTH_STATE_HEALTHY).build();
   private volatile @Nullable TopResponse top;
   private volatile @Nullable PrefixUsageResponse usage;
   private @Nullable TimeMarksResponse timeMarks;
   private boolean failsHealth;
-  private boolean old;
   private volatile String clusterId = "00112233445566778899aabbccddeeff";
 
   FakeNode(FakeCluster cluster, int id) {
@@ -132,12 +132,6 @@ public final class FakeNode implements AutoCloseable {
     delay = time;
   }
 
-  /** Makes the node act like an older version without pipelines. */
-  public synchronized FakeNode withoutPipelines() {
-    old = true;
-    return this;
-  }
-
   /** Makes the node claim to be in another cluster, as if its address had been recycled. */
   public void moveToAnotherCluster() {
     clusterId = "ff".repeat(16);
@@ -165,16 +159,6 @@ public final class FakeNode implements AutoCloseable {
       all = List.copyOf(pipelines);
     }
     return all.stream().filter(FakePipeline::isHalfClosed).count();
-  }
-
-  /** The number of pipelines that the node has refused. */
-  public synchronized int pipelinesRefused() {
-    return pipelinesRefused;
-  }
-
-  synchronized boolean hasPipelines() {
-    pipelinesRefused += old ? 1 : 0;
-    return !old;
   }
 
   synchronized FakePipeline opened(FakePipeline pipeline) {
@@ -222,12 +206,12 @@ public final class FakeNode implements AutoCloseable {
     condition = reported;
   }
 
-  /** Makes this node serve {@code Health}, unlike an earlier release. */
+  /** Sets the response to {@code Health}. */
   public synchronized void report(HealthResponse reported) {
     health = reported;
   }
 
-  /** Makes this node serve {@code Top}, unlike an earlier release. */
+  /** Sets the response to {@code Top}, which fails until then. */
   public void report(TopResponse reported) {
     top = reported;
   }
@@ -245,7 +229,7 @@ public final class FakeNode implements AutoCloseable {
     return usage;
   }
 
-  /** Makes this node serve {@code TimeMarks}, unlike an earlier release. */
+  /** The same for {@code TimeMarks}. */
   public synchronized void report(TimeMarksResponse reported) {
     timeMarks = reported;
   }
@@ -272,7 +256,7 @@ public final class FakeNode implements AutoCloseable {
     return failsHealth;
   }
 
-  synchronized @Nullable HealthResponse health() {
+  synchronized HealthResponse health() {
     return health;
   }
 

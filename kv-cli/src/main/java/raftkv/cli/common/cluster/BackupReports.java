@@ -38,9 +38,4 @@ public final class BackupReports {
     }
     throw Objects.requireNonNull(failure);
   }
-
-  /** Whether the node that refused a report runs a release that takes none. */
-  public static boolean isUnsupported(KvException refused) {
-    return refused.reason().equals("METHOD_UNKNOWN") || refused.reason().equals("UNIMPLEMENTED");
-  }
 }

@@ -292,8 +292,8 @@ public record ClusterView(
 
   /**
    * Returns the position of the node to ask for the cluster's health: the leader, else a follower
-   * that knows one, since an isolated node sees only its own side. Returns -1 if no node that
-   * responded supports the call.
+   * that knows one, since an isolated node sees only its own side. Returns -1 if no node has
+   * responded.
    */
   public int bestInformed() {
     int best = -1;
@@ -305,15 +305,10 @@ public record ClusterView(
     return best;
   }
 
-  /** Whether a node that responded supports the {@code Health} call. */
-  public boolean supportsHealth() {
-    return bestInformed() >= 0;
-  }
-
-  /** Ranks how much an endpoint knows. Releases without {@code Health} report no free space. */
+  /** Ranks how much an endpoint knows. */
   private int insight(int endpoint) {
     StatusResponse status = statuses.get(endpoint);
-    if (status == null || !status.hasDiskFreeBytes()) {
+    if (status == null) {
       return 0;
     }
     if (isRemoved(status)) {
