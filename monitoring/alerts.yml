@@ -185,7 +185,7 @@ groups:
           summary: "A client of {{ $labels.instance }} has a certificate that expires soon: the node's log names it"
       - alert: RaftkvCallsFail
         # Other gRPC servers export the same metric; raftkv_serving selects raft-kv under any job name.
-        # Redirects to the leader are not failures. Older versions do not count them.
+        # Redirects to the leader are not failures.
         expr: >-
           sum by (job, instance) (rate(grpc_server_handled_total{grpc_code=~"Unavailable|Internal|Unknown|DataLoss|ResourceExhausted|DeadlineExceeded"}[5m]))
           - sum by (job, instance) (rate(raftkv_redirects_total[5m]) or 0 * raftkv_serving)

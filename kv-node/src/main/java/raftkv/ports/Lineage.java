@@ -13,6 +13,6 @@ import raftkv.raft.LogPosition;
  * @param sampleChecksum the checksum of the sender's entry at that index
  */
 public record Lineage(List<LogPosition> landmarks, long sampleIndex, int sampleChecksum) {
-  /** Nothing is known, as in an offer of an earlier release. */
+  /** Nothing is known. */
   public static final Lineage NONE = new Lineage(List.of(), 0, 0);
 }

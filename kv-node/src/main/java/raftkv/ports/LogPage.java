@@ -24,7 +24,7 @@ public sealed interface LogPage {
    *
    * @param snapshot the last position of a snapshot after which the asking node's log may continue:
    *     the snapshot reaches the anchor, or the answering node's log contains the anchor. Null if
-   *     there is no such snapshot, or if an earlier release answers
+   *     there is no such snapshot
    */
   record Compacted(@Nullable LogPosition snapshot) implements LogPage {}
 

@@ -39,10 +39,10 @@ public sealed interface PeerMessage {
    */
   record SnapshotWanted(long minIndex) implements PeerMessage {}
 
-  /** The sender's encoded {@link TokenExpiries}. A link drops it if the peer is too old for it. */
+  /** The sender's encoded {@link TokenExpiries}. */
   record TokensInUse(Bytes table) implements PeerMessage {}
 
-  /** The sender's table of the deletes that history has dropped. As above, for old peers. */
+  /** The sender's table of the deletes that history has dropped. */
   record DroppedDeletes(Bytes table) implements PeerMessage {
     public static final int MAX_BYTES = 1 << 20;
   }

@@ -32,7 +32,7 @@ public interface Transport {
   /** The number of forwarded writes that may be under way from one node to another. */
   int MAX_FORWARDS = 2_048;
 
-  /** The number that a leader of an earlier release accepts. */
+  /** The number that applies below format level 5. */
   int MAX_FORWARDS_BELOW_LEVEL_5 = 256;
 
   /** The total size of their commands; one write is always allowed. */
@@ -110,9 +110,8 @@ public interface Transport {
   /**
    * Forwards a membership request to the leader, where it arrives at {@link
    * Receiver#memberRequested}. {@code answer} is called on the loop, exactly once: with the
-   * response; with {@link Refusal.Reason#NOT_READY} if the request certainly did not arrive; with
-   * {@link Refusal.Reason#LEVEL_TOO_LOW} if the leader's version does not have this call; else with
-   * {@link Refusal.Reason#OUTCOME_UNKNOWN}.
+   * response; with {@link Refusal.Reason#NOT_READY} if the request certainly did not arrive; else
+   * with {@link Refusal.Reason#OUTCOME_UNKNOWN}.
    */
   void forwardMemberRequest(
       NodeId to, Bytes request, long timeoutNanos, Consumer<Outcome<Bytes>> answer);
@@ -147,7 +146,7 @@ public interface Transport {
    * The result of sending a snapshot.
    *
    * @param delivered whether the snapshot is durable on the peer
-   * @param missingBytes see {@link SnapshotAnswer.Declined}; earlier releases do not report it
+   * @param missingBytes see {@link SnapshotAnswer.Declined}
    */
   record Delivery(boolean delivered, long missingBytes) {
     public static final Delivery FAILED = new Delivery(false, 0);

@@ -592,8 +592,8 @@ public final class KvService {
   }
 
   /**
-   * The read that waits until this node has applied a committed entry. A leader of an earlier
-   * release would announce the commit only with its next heartbeat, so it is asked.
+   * The read that waits until this node has applied a committed entry. Below level 5, a leader need
+   * not announce the commit before its next heartbeat, so it is asked.
    */
   static ReadRequest applied(long index, KvStateMachine machine, long deadlineNanos) {
     return machine.appliedIndex() >= index || FormatLevel.of(machine.level()).announcesCommits()

@@ -199,7 +199,7 @@ final class JoinTest extends MemberCluster {
     found(3);
     nodes.forEach(node -> node.newestLevel = 2);
     nodes.forEach(KvNode::start);
-    write(leader(), put("from the earlier release"));
+    write(leader(), put("from level 2"));
     for (int founder = 1; founder <= 3; founder++) {
       node(founder).newestLevel = FormatLevel.NEWEST.number();
       node(founder).restart();

@@ -196,7 +196,7 @@ final class ReadinessTest extends MemberCluster {
   }
 
   @Test
-  void peersOfAnEarlierReleaseMakeNoPortClose() {
+  void peersThatReportNoReadyVoterMakeNoPortClose() {
     formReady();
     network.alters =
         message ->

@@ -194,7 +194,6 @@ class RoundTripTest {
     }
   }
 
-  /** Earlier releases do not read the identity in a question. */
   private static PeerMessage withoutIdentity(PeerMessage message) {
     if (message instanceof PeerMessage.Core core
         && core.envelope().message() instanceof RaftMessage.ReadIndex read) {

@@ -94,7 +94,7 @@ final class ForwardCodec {
           TOO_MANY_OPERATIONS ->
           NotAppliedReason.NOT_APPLIED_REASON_INVALID;
       case LEVEL_TOO_LOW -> NotAppliedReason.NOT_APPLIED_REASON_LEVEL_TOO_LOW;
-      // Versions without STORE_FULL report a full disk, which clients do not retry either.
+      // The reason's name tells these two apart.
       case DISK_FULL, STORE_FULL -> NotAppliedReason.NOT_APPLIED_REASON_DISK_FULL;
       default -> NotAppliedReason.NOT_APPLIED_REASON_NOT_READY;
     };
@@ -123,7 +123,7 @@ final class ForwardCodec {
     };
   }
 
-  /** Returns the reason with that name. Older nodes name none, and newer ones may have others. */
+  /** Returns the reason with that name. Newer nodes may have others. */
   private static Refusal.Reason invalidReason(String name) {
     for (Refusal.Reason reason : Refusal.Reason.values()) {
       boolean invalid = reason(reason) == NotAppliedReason.NOT_APPLIED_REASON_INVALID;

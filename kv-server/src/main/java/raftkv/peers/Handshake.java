@@ -18,10 +18,13 @@ import raftkv.raft.NodeId;
  * loop.
  *
  * <p>The versions of the protocol are the levels of the replicated state. The oldest one in a Hello
- * is the level of the sender's data, the newest one is what its program knows. So the first
- * release, which compares only these numbers, refuses a node whose data it could not read.
+ * is the level of the sender's data, the newest one is what its program knows. A peer must know the
+ * level of this node's data, and at least {@link #OLDEST_PEER_LEVEL}.
  */
 final class Handshake {
+  /** The newest level of release 1.7.0, the oldest from which a rolling upgrade works. */
+  static final int OLDEST_PEER_LEVEL = 8;
+
   private static final long MILLISECOND = 1_000_000;
 
   private final PeerSettings settings;
@@ -171,11 +174,15 @@ final class Handshake {
         : null;
   }
 
-  /** Why one of the two programs cannot read the other node's data, or null if both can. */
+  /** Why one of the two programs is too old for the other, or for its data; null if neither is. */
   @Nullable String levelRefusal(Hello hello) {
-    int needed = level;
-    if (hello.getMaxProtocol() < needed) {
-      return tooOld(needed, hello.getSender(), hello.getMaxProtocol());
+    if (hello.getMaxProtocol() < OLDEST_PEER_LEVEL) {
+      return ("node %d runs a release before 1.7.0, which cannot run beside node %s: stop all"
+              + " nodes, then upgrade them all; see upgrade.md#older-releases")
+          .formatted(hello.getSender(), settings.self());
+    }
+    if (hello.getMaxProtocol() < level) {
+      return tooOld(level, hello.getSender(), hello.getMaxProtocol());
     }
     return hello.getMinProtocol() > settings.newestLevel()
         ? tooOld(hello.getMinProtocol(), settings.self().value(), settings.newestLevel())

@@ -42,11 +42,9 @@ final class MemberClient {
   /** How a call has ended; the response is null unless it succeeded. */
   private record Reply<A>(Status status, @Nullable A response) {
     String failure() {
-      return status.getCode() == Status.Code.UNIMPLEMENTED
-          ? "its version is too old for membership changes"
-          : status.getCode() == Status.Code.DEADLINE_EXCEEDED
-              ? "no answer"
-              : LinkFailure.words(status);
+      return status.getCode() == Status.Code.DEADLINE_EXCEEDED
+          ? "no answer"
+          : LinkFailure.words(status);
     }
   }
 
@@ -116,23 +114,13 @@ final class MemberClient {
     start(
         channel,
         call(RaftPeerGrpc.getForwardMemberMethod(), request, timeoutNanos),
-        reply -> answer.accept(forwardOutcome(to, reply)));
+        reply -> answer.accept(forwardOutcome(reply.response())));
   }
 
-  private static Outcome<Bytes> forwardOutcome(NodeId to, Reply<ForwardMemberResponse> reply) {
-    ForwardMemberResponse response = reply.response();
-    if (response != null) {
-      return outcome(response.getReply());
-    }
-    if (reply.status().getCode() == Status.Code.UNIMPLEMENTED) {
-      String sentence =
-          "the leader, node "
-              + to
-              + ", runs a version without membership changes: upgrade all members first";
-      return Outcome.refused(
-          new Refusal(Refusal.Reason.LEVEL_TOO_LOW, Refusal.Fate.NOT_APPLIED, sentence));
-    }
-    return Outcome.refused(Refusal.unknown(Refusal.Cause.LINK_LOST, false));
+  private static Outcome<Bytes> forwardOutcome(@Nullable ForwardMemberResponse response) {
+    return response == null
+        ? Outcome.refused(Refusal.unknown(Refusal.Cause.LINK_LOST, false))
+        : outcome(response.getReply());
   }
 
   private static Outcome<Bytes> outcome(MemberReply reply) {

@@ -227,13 +227,11 @@ final class MessageWriter {
     return LogPosition.newBuilder().setIndex(position.index()).setTerm(position.term()).build();
   }
 
-  /** Leaves out level 1, which an absent field means too: the first release does the same. */
   private static Standing identity(VoterIdentity identity) {
-    int level = identity.newestLevel();
     return Standing.newBuilder()
         .setIncarnation(WireBytes.ofIncarnation(identity.incarnation()))
         .setAdmitted(identity.admitted())
-        .setNewestLevel(level == 1 ? 0 : level)
+        .setNewestLevel(identity.newestLevel())
         .build();
   }
 }

@@ -204,15 +204,9 @@ final class PeerLink {
   /** Sends a message. Drops it if there is no link or its queue is full. */
   void send(PeerMessage message) {
     ClientCall<ExchangeRequest, ExchangeResponse> current = call;
-    if (current != null && isConnected() && current.isReady() && isUnderstood(message)) {
+    if (current != null && isConnected() && current.isReady()) {
       current.sendMessage(MessageWriter.frame(message));
     }
-  }
-
-  private boolean isUnderstood(PeerMessage message) {
-    boolean isTable =
-        message instanceof PeerMessage.TokensInUse || message instanceof PeerMessage.DroppedDeletes;
-    return !isTable || (hello != null && hello.getAcceptsTables());
   }
 
   /** Sends the cluster id to the peer, since it was not known at the Hello. */

@@ -120,7 +120,7 @@ record Remote(
     return new Remote(node, run, incarnation, List.of(dialled), advertised, clientPort);
   }
 
-  /** Applies the incarnation in a Ping or Pong, which older versions leave empty. */
+  /** Applies the incarnation in a Ping or Pong, which is empty while the sender has none. */
   Remote withIncarnation(ByteString reported) {
     return reported.isEmpty()
         ? this

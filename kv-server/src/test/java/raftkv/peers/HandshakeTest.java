@@ -32,8 +32,8 @@ class HandshakeTest {
             "node 2 has members [1, 2], node 1 has members [1, 2, 3]",
             hello -> hello.clearMembers().addMembers(1).addMembers(2)),
         different(
-            "the cluster's data has format level 2, but node 1 supports only level 1",
-            hello -> hello.setMinProtocol(2).setMaxProtocol(3)),
+            "the cluster's data has format level 9, but node 1 supports only level 8",
+            hello -> hello.setMinProtocol(9).setMaxProtocol(10)),
         different(
             "check their --data-dir and --peers",
             hello -> hello.setClusterId(WireBytes.ofClusterId(new ClusterId(2, 2)))));
@@ -69,8 +69,8 @@ class HandshakeTest {
   /** While the data has level 1, nodes are replaced one at a time, in any order. */
   @Test
   void programsOfDifferentLevelsAcceptEachOtherUntilTheLevelRises() {
-    Handshake old = program(1, 1);
-    Handshake newer = program(2, 2);
+    Handshake old = program(1, 8);
+    Handshake newer = program(2, 9);
 
     assertThat(old.refusal(newer.hello(new NodeId(1), 1), TWO)).isNull();
     assertThat(newer.refusal(old.hello(TWO, 1), new NodeId(1))).isNull();
@@ -79,12 +79,12 @@ class HandshakeTest {
   /** Safety rule 5.8: both sides say the same, whoever has dialled. */
   @Test
   void olderProgramIsRefusedWhenTheLevelHasRisen() {
-    Handshake old = program(1, 1);
-    Handshake newer = program(2, 2);
-    newer.requireLevel(2);
+    Handshake old = program(1, 8);
+    Handshake newer = program(2, 9);
+    newer.requireLevel(9);
 
     String sentence =
-        "the cluster's data has format level 2, but node 1 supports only level 1: install a"
+        "the cluster's data has format level 9, but node 1 supports only level 8: install a"
             + " newer version there";
     assertThat(old.refusal(newer.hello(new NodeId(1), 1), TWO)).isEqualTo(sentence);
     assertThat(newer.refusal(old.hello(TWO, 1), new NodeId(1))).isEqualTo(sentence);
@@ -93,28 +93,23 @@ class HandshakeTest {
   /** A new node without data knows the level, but does not have it yet. */
   @Test
   void programThatKnowsTheLevelIsAcceptedWithAndWithoutIt() {
-    Handshake blank = program(1, 2);
-    Handshake raised = program(2, 2);
-    raised.requireLevel(2);
+    Handshake blank = program(1, 9);
+    Handshake raised = program(2, 9);
+    raised.requireLevel(9);
 
     assertThat(blank.refusal(raised.hello(new NodeId(1), 1), TWO)).isNull();
     assertThat(raised.refusal(blank.hello(TWO, 1), new NodeId(1))).isNull();
   }
 
-  /**
-   * The first release compares only these two numbers with its own, which are both 1, and refuses a
-   * Hello if the ranges do not overlap.
-   */
+  /** Safety rule 5.8: this holds although that program could read the data, which has level 1. */
   @Test
-  void firstReleaseFindsTheLevelInTheProtocolVersions() {
-    Handshake newer = program(2, 2);
+  void releaseBeforeTheOldestPeerIsRefusedWhoeverHasDialled() {
+    Hello old = program(2, 7).hello(new NodeId(1), 1);
+    Handshake current = program(1, 8);
 
-    Hello before = newer.hello(new NodeId(1), 1);
-    newer.requireLevel(2);
-    Hello after = newer.hello(new NodeId(1), 2);
-
-    assertThat(List.of(before.getMinProtocol(), before.getMaxProtocol())).containsExactly(1, 2);
-    assertThat(List.of(after.getMinProtocol(), after.getMaxProtocol())).containsExactly(2, 2);
+    assertThat(current.refusal(old, TWO))
+        .isEqualTo(current.refusal(old, null))
+        .contains("node 2 runs a release before 1.7.0", "stop all nodes, then upgrade");
   }
 
   @Test
@@ -130,9 +125,9 @@ class HandshakeTest {
   /** Safety rule 13.5. */
   @Test
   void listsAreNotComparedOnceTheMembersMayHaveChanged() {
-    Handshake blank = program(1, 3);
+    Handshake blank = program(1, 8);
     Hello stranger =
-        program(2, 3).hello(new NodeId(1), 1).toBuilder().setSender(4).addMembers(4).build();
+        program(2, 8).hello(new NodeId(1), 1).toBuilder().setSender(4).addMembers(4).build();
 
     assertThat(blank.refusal(stranger, null)).contains("--peers must name the same members");
     assertThat(blank.refusal(stranger.toBuilder().setMinProtocol(3).build(), null)).isNull();

@@ -139,7 +139,7 @@ final class Hosts {
           founders,
           ++runs,
           "test",
-          3,
+          Handshake.OLDEST_PEER_LEVEL,
           TestLink.HEAP_BYTES,
           2,
           3,

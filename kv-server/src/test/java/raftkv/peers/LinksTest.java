@@ -137,19 +137,19 @@ class LinksTest {
     assertThat(one.events).isEmpty();
   }
 
-  /** Safety rule 5.8: node 1 knows level 1 of the state, and node 2 gets data of level 2. */
+  /** Safety rule 5.8: node 1 knows level 8 of the state, and node 2 gets data of level 9. */
   @Test
   void linkToAnOlderProgramEndsWhenTheLevelRises() throws Exception {
     TestLink two =
         nodes.started(
             new TestLink(
-                TestLink.settings(2, 22, Map.of(1, nodes.port1), TestLink.LIMITS, 2),
+                TestLink.settings(2, 22, Map.of(1, nodes.port1), TestLink.LIMITS, 9),
                 nodes.port2,
                 RED));
     assertThat(one.nextEvent()).isEqualTo("established 2");
     assertThat(two.nextEvent()).isEqualTo("established 1");
 
-    two.loop.execute(() -> two.transport.requireLevel(2));
+    two.loop.execute(() -> two.transport.requireLevel(9));
 
     assertThat(two.nextEvent()).isEqualTo("lost 1");
     assertThat(one.nextEvent()).isEqualTo("lost 2");
@@ -313,7 +313,7 @@ class LinksTest {
                 .addMembers(1)
                 .addMembers(2)
                 .setMinProtocol(1)
-                .setMaxProtocol(1)
+                .setMaxProtocol(Handshake.OLDEST_PEER_LEVEL)
                 .setRun(99)
                 .setLinkNumber(linkNumber))
         .build();

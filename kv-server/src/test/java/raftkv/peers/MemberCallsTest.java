@@ -5,11 +5,6 @@ import static raftkv.peers.Hosts.address;
 import static raftkv.peers.Hosts.founded;
 import static raftkv.peers.Hosts.listing;
 
-import io.grpc.Server;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.stub.StreamObserver;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,10 +17,6 @@ import raftkv.net.NettyLoop;
 import raftkv.net.TestPorts;
 import raftkv.ports.Probe;
 import raftkv.ports.Transport;
-import raftkv.proto.raft.v1.ExchangeRequest;
-import raftkv.proto.raft.v1.ExchangeResponse;
-import raftkv.proto.raft.v1.Hello;
-import raftkv.proto.raft.v1.RaftPeerGrpc;
 import raftkv.raft.Bytes;
 import raftkv.raft.Incarnation;
 import raftkv.raft.Membership;
@@ -59,9 +50,9 @@ final class MemberCallsTest {
 
     assertThat(probe(one, address(port2)))
         .isEqualTo(
-            new Probe.Answered(new NodeId(4), null, Incarnation.NONE, TestLink.HEAP_BYTES, 3));
+            new Probe.Answered(new NodeId(4), null, Incarnation.NONE, TestLink.HEAP_BYTES, 8));
     assertThat(probe(blank, address(port1)))
-        .isEqualTo(new Probe.Answered(ONE, Hosts.RED, Hosts.original(1), TestLink.HEAP_BYTES, 3));
+        .isEqualTo(new Probe.Answered(ONE, Hosts.RED, Hosts.original(1), TestLink.HEAP_BYTES, 8));
   }
 
   @Test
@@ -109,52 +100,6 @@ final class MemberCallsTest {
 
     one.onMemberRequest = answer -> two.loop.execute(two.transport::close);
     assertThat(forward(two).isRefusedFor(Refusal.Reason.OUTCOME_UNKNOWN)).isTrue();
-  }
-
-  /** Safety rule 13.14: during a rolling upgrade, waiting for another leader would not help. */
-  @Test
-  void releasedLeaderIsNamedAsTheObstacle() throws Exception {
-    Server released =
-        NettyServerBuilder.forAddress(
-                new InetSocketAddress(InetAddress.getLoopbackAddress(), port1))
-            .addService(new ReleasedNode())
-            .build()
-            .start();
-    try {
-      TestLink two = hosts.node(2, port2).peers(Map.of(1, port1)).founder().start();
-      assertThat(two.nextEvent()).isEqualTo("established 1");
-
-      assertThat(forward(two).isRefusedFor(Refusal.Reason.LEVEL_TOO_LOW)).isTrue();
-      assertThat(join(two, 1).toString()).contains("too old for membership changes");
-    } finally {
-      released.shutdownNow();
-    }
-  }
-
-  /** Node 1, which accepts links but has none of the calls for membership changes. */
-  private static final class ReleasedNode extends RaftPeerGrpc.RaftPeerImplBase {
-    @Override
-    public StreamObserver<ExchangeRequest> exchange(StreamObserver<ExchangeResponse> responses) {
-      Hello.Builder hello =
-          Hello.newBuilder()
-              .setSender(1)
-              .setReceiver(2)
-              .addMembers(1)
-              .addMembers(2)
-              .setMinProtocol(1)
-              .setMaxProtocol(2);
-      responses.onNext(ExchangeResponse.newBuilder().setHello(hello).build());
-      return new StreamObserver<>() {
-        @Override
-        public void onNext(ExchangeRequest ignored) {}
-
-        @Override
-        public void onError(Throwable ignored) {}
-
-        @Override
-        public void onCompleted() {}
-      };
-    }
   }
 
   /** Safety rule 13.16: a node's certificate must not let it remove other nodes. */

@@ -79,23 +79,6 @@ class MessageCodecTest {
     assertThat(new MessageReader(FROM, SELF).core(received)).isEqualTo(core);
   }
 
-  /** The bytes of the first release, which does not know the field. */
-  @Test
-  void programThatKnowsOnlyTheFirstLevelDoesNotSayIt() {
-    PeerMessage vote =
-        new PeerMessage.Core(
-            new Envelope(FROM, SELF, 5, new RaftMessage.RequestVoteReply(true, IDENTITY)));
-
-    Standing standing = MessageWriter.frame(vote).getCore().getRequestVoteReply().getStanding();
-
-    assertThat(standing)
-        .isEqualTo(
-            Standing.newBuilder()
-                .setIncarnation(WireBytes.ofIncarnation(IDENTITY.incarnation()))
-                .setAdmitted(true)
-                .build());
-  }
-
   @Test
   void everyKindOfMessageIsInTheTableAbove() {
     List<Class<?>> covered = new ArrayList<>();

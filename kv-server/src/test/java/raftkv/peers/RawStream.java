@@ -26,7 +26,7 @@ final class RawStream implements AutoCloseable, StreamObserver<ExchangeResponse>
             .setSender(sender)
             .setReceiver(1)
             .setMinProtocol(3)
-            .setMaxProtocol(3)
+            .setMaxProtocol(Handshake.OLDEST_PEER_LEVEL)
             .setRun(-sender)
             .setIncarnation(WireBytes.ofIncarnation(incarnation));
     requests.onNext(ExchangeRequest.newBuilder().setHello(hello).build());

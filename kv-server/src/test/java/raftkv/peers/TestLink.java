@@ -116,7 +116,7 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
 
   static PeerSettings settings(
       int self, long run, Map<Integer, Integer> peerPorts, PeerSettings.Limits limits) {
-    return settings(self, run, peerPorts, limits, 1);
+    return settings(self, run, peerPorts, limits, Handshake.OLDEST_PEER_LEVEL);
   }
 
   /** The settings of a program that knows the levels of the state up to that one. */

@@ -557,11 +557,10 @@ final class Leader extends Role {
   }
 
   /**
-   * The age from which a follower estimates its {@link Freshness}. Releases up to 1.5.0 bound stale
-   * reads by it. It includes that follower's own round trip, because the append may wait in a
-   * queue. A silent peer gets the majority's age, which it needs if it is restoring its log. While
-   * an offer is open, the commit index is out of date even as it leaves, and that time comes on
-   * top.
+   * The age from which a follower estimates its {@link Freshness}. It includes that follower's own
+   * round trip, because the append may wait in a queue. A silent peer gets the majority's age,
+   * which it needs if it is restoring its log. While an offer is open, the commit index is out of
+   * date even as it leaves, and that time comes on top.
    */
   private long contactAgeNanos(Progress progress, Round round) {
     long ownAge = node.now() - Math.max(contact.sinceNanos, progress.contactNanos());

@@ -29,8 +29,8 @@ final class Progress {
   private static final Flight NO_FLIGHT = new Flight(0, 0);
 
   /**
-   * The window of a peer of an earlier release, which drops what exceeds its queue, or with a full
-   * disk. That one requests a snapshot only after the appends have stopped (ADR 74).
+   * The window of a peer that does not support level 5, or has a full disk. The latter requests a
+   * snapshot only after the appends have stopped (ADR 74).
    */
   private static final int NARROW_WINDOW_MESSAGES = 64;
 

@@ -102,7 +102,7 @@ class ProgressTest {
 
   @ParameterizedTest
   @CsvSource({"5, false", "4, true"})
-  void aPeerWithAFullDiskOrOfAnEarlierReleaseHasANarrowWindow(int level, boolean mayAppend) {
+  void aPeerWithAFullDiskOrALowLevelHasANarrowWindow(int level, boolean mayAppend) {
     RaftConfig wide = TestConfigs.copy(CONFIG, 100, 2_048, 100);
     replicating();
     progress.heard(IDENTITY, new Abilities(true, true, mayAppend), 2, 2);

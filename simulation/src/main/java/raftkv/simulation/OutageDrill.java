@@ -202,7 +202,7 @@ final class OutageDrill {
         status.condition(),
         replication,
         "",
-        null,
+        new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, 0),
         0,
         BackupStatus.NONE,
         false,

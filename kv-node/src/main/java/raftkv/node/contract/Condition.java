@@ -17,7 +17,7 @@ public record Condition(Kind kind, String detail) {
 
   /**
    * The kinds of conditions. Their texts are released and must not change. A new kind needs a row
-   * in docs/troubleshooting.md; nodes of earlier releases treat it as {@link #UNKNOWN}.
+   * in docs/troubleshooting.md; a node that does not know it treats it as {@link #UNKNOWN}.
    */
   public enum Kind {
     HEALTHY(""),

@@ -16,7 +16,6 @@ import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Transport;
 import raftkv.raft.Bytes;
-import raftkv.raft.Check;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
 
@@ -199,8 +198,6 @@ final class MemberRouter {
     Outcome<MemberResult> outcome = reply.isDone() ? MemberCodec.decodeOutcome(reply.get()) : null;
     if (outcome != null && !isNotTaken(outcome)) {
       finish(call, outcome);
-    } else if (reply.isRefusedFor(Reason.LEVEL_TOO_LOW)) {
-      finish(call, Outcome.refused(Check.present(reply.refusal(), "the request was refused")));
     } else if (outcome != null
         || reply.isRefusedFor(Reason.NOT_READY)
         || call.operation instanceof Operation.ListMembers) {

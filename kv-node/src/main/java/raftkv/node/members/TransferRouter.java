@@ -16,7 +16,7 @@ import raftkv.raft.NodeId;
 /**
  * Brings a transfer of leadership to the leader, on the path of membership requests. It is sent
  * once, because a second transfer could move leadership back. If the leader certainly did not take
- * it, as an earlier release does not, the caller gets NOT_LEADER. Owned by the loop.
+ * it, the caller gets NOT_LEADER. Owned by the loop.
  */
 final class TransferRouter {
   private final NodeContext context;
@@ -48,7 +48,7 @@ final class TransferRouter {
   }
 
   static Outcome<NodeId> outcomeOf(Outcome<Bytes> reply) {
-    if (reply.isRefusedFor(Reason.NOT_READY) || reply.isRefusedFor(Reason.LEVEL_TOO_LOW)) {
+    if (reply.isRefusedFor(Reason.NOT_READY)) {
       return Outcome.refused(Refusal.notLeader());
     }
     Outcome<MemberResult> outcome = reply.isDone() ? MemberCodec.decodeOutcome(reply.get()) : null;

@@ -74,9 +74,9 @@ public record SnapshotPolicy(
   }
 
   /**
-   * Adapts the policy to a heap size. Earlier releases hold the log in memory, where it may take at
-   * most a quarter of the heap. The limits are low enough that even members of the highest rank
-   * write a snapshot before that.
+   * Adapts the policy to a heap size. Below format level 3, the log may take at most a quarter of
+   * the heap. The limits are low enough that even members of the highest rank write a snapshot
+   * before that.
    */
   public SnapshotPolicy withinHeap(long heapBytes) {
     long overload = Math.min(overloadLogBytes, MemoryPlan.logInMemory(heapBytes));

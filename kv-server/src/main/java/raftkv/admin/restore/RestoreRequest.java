@@ -281,7 +281,7 @@ public record RestoreRequest(
       return node("--id", id);
     }
 
-    /** Whether a {@link Replacement} is used. Earlier releases' commands write directly. */
+    /** Whether a {@link Replacement} is used. A plain {@code --members} writes directly. */
     boolean isStaged() {
       return replace || join || config != null || members.isBlank();
     }

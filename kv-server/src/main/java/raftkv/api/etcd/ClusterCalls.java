@@ -52,8 +52,7 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
         deadline,
         call,
         () -> {
-          // Before the first change every node knows all members, and the leader may run a release
-          // that cannot be asked.
+          // Before the first change every node knows all members.
           if (request.getLinearizable() && node.requests.header().configurationIndex() > 0) {
             node.requests.listMembers(deadline, call.responding(list -> list(list.members())));
           } else {

@@ -277,7 +277,6 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
                 deadline,
                 call,
                 (done, header) -> response.apply(header));
-    // An older leader would call a newer command malformed, and not name the remedy.
     data.whenAtLevel(FormatLevel.of(command.neededLevel()), deadline, call, write);
   }
 

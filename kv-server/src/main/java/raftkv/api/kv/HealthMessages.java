@@ -1,7 +1,6 @@
 package raftkv.api.kv;
 
 import java.time.Duration;
-import java.util.List;
 import raftkv.api.InvalidRequest;
 import raftkv.monitoring.health.BackupCopies;
 import raftkv.monitoring.health.BackupCopies.Copy;
@@ -30,11 +29,10 @@ final class HealthMessages {
   private HealthMessages() {}
 
   static NodeReport report(StatusResponse status) {
-    Condition condition = Condition.parse(status.getCondition());
     return new NodeReport(
         status.getVersion(),
         status.getUptimeMs(),
-        condition,
+        Condition.parse(status.getCondition()),
         new NodeReport.Replication(
             status.getRole() == Role.ROLE_LEADER,
             status.getTerm(),
@@ -42,14 +40,12 @@ final class HealthMessages {
             Math.min(status.getAppliedIndex(), status.getDurableIndex()),
             status.getCounts()),
         status.getMonitoringUrl(),
-        status.hasDiskFreeBytes() ? capacity(status) : null,
+        capacity(status),
         status.getCertificateEndMs(),
         backups(status),
         status.getAuthEnabled() && !status.getTlsRequired(),
         status.getWouldFormSecondCluster(),
-        status.hasReady()
-            ? status.getReady()
-            : condition.isServing() && !status.getClientPortClosed());
+        status.getReady());
   }
 
   static BackupStatus backups(StatusResponse status) {
@@ -66,15 +62,6 @@ final class HealthMessages {
   }
 
   private static BackupCopies copies(raftkv.proto.kv.v1.BackupStatus known) {
-    if (known.getCopiesCount() == 0 && known.getCopyCompleteMs() != 0) {
-      return new BackupCopies(
-          List.of(
-              new Copy(
-                  BackupCopies.UNNAMED,
-                  known.getCopyIndex(),
-                  known.getCopyCompleteMs(),
-                  known.getArchiveReportedMs())));
-    }
     return new BackupCopies(
         known.getCopiesList().stream()
             .map(c -> new Copy(c.getId(), c.getIndex(), c.getCompleteMs(), c.getReportedMs()))

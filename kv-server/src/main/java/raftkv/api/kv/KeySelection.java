@@ -20,7 +20,7 @@ record KeySelection(
     @Nullable ByteString key, @Nullable ByteString prefix, ByteString from, ByteString to) {
   private static final KeyRange ALL = KeyRange.prefix(Bytes.EMPTY);
 
-  /** The range that makes earlier releases reject a request with {@code binary_keys}. */
+  /** The inverted range that 1.7.0's client sends together with {@code binary_keys}. */
   private static final KeySelection GUARD = of(null, null, "1", "0");
 
   /** The selection in the text fields of a request. */

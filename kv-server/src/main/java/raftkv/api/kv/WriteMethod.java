@@ -47,7 +47,7 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
   void begin(Q request, DataRequests data, long answerBy, Call<A> call) {
     KvCommand command = command(request, data.fields());
     if (storesBinaryKey(request)) {
-      // Level 1 can have nodes of the first release, which fail to list such a key.
+      // Keys that are not UTF-8 need level 2.
       data.fields().checkSize(request);
       data.whenAtLevel(
           FormatLevel.HISTORY, answerBy, call, () -> write(command, request, data, answerBy, call));

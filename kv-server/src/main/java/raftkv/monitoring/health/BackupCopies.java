@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record BackupCopies(List<Copy> all) {
   public static final BackupCopies NONE = new BackupCopies(List.of());
 
-  /** The id in the reports of earlier releases, which know only one copy. */
+  /** The id under which a node's file holds the only copy that an earlier release reported. */
   public static final long UNNAMED = 0;
 
   /** Beyond this, a retired copy is forgotten, or else the one that is least behind. */
@@ -66,7 +66,7 @@ public record BackupCopies(List<Copy> all) {
 
   /** The copy that the status shows; null if none counts. */
   @Nullable Copy shown() {
-    // A member of an earlier release repeats what this one shows, without the id.
+    // A stored copy without an id may only repeat a named one.
     Comparator<Copy> namedFirst = Comparator.comparing(copy -> copy.id == UNNAMED);
     return all.stream()
         .filter(copy -> copy.completeMillis != 0)

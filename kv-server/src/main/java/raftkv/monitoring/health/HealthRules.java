@@ -251,9 +251,7 @@ public final class HealthRules {
   private void checkClientIds() {
     int percent = 0;
     for (NodeReport report : observation.reports()) {
-      if (report.capacity() != null) {
-        percent = Math.max(percent, report.capacity().clientIdsPercent());
-      }
+      percent = Math.max(percent, report.capacity().clientIdsPercent());
     }
     if (percent >= CLIENT_IDS_WARNING_PERCENT) {
       String state = percent < 100 ? percent + "% used up" : "being refused";

@@ -1,18 +1,16 @@
 package raftkv.monitoring.health;
 
-import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.Condition;
 
 /**
- * What a node says about itself. Earlier releases report less.
+ * What a node says about itself.
  *
  * @param monitoringUrl its status page, such as "http://10.0.0.2:9102"; empty if none is known
- * @param capacity null if its release does not report it
  * @param certificateEndMillis when its certificate expires, in Unix time; 0 if none is known
  * @param backups what it knows about the cluster's backups
  * @param acceptsPlaintextPasswords whether authentication is on, but clients need not use TLS
  * @param wouldFormSecondCluster whether it would do so if it lost its disk
- * @param isReady as it has measured, or for an earlier release as its condition implies
+ * @param isReady as it has measured
  */
 public record NodeReport(
     String version,
@@ -20,7 +18,7 @@ public record NodeReport(
     Condition condition,
     Replication replication,
     String monitoringUrl,
-    @Nullable Capacity capacity,
+    Capacity capacity,
     long certificateEndMillis,
     BackupStatus backups,
     boolean acceptsPlaintextPasswords,

@@ -17,7 +17,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import raftkv.command.CommandTree;
 import raftkv.errors.ExitCode;
 
-/** Accepts every command line that earlier releases accept. */
+/** How {@code restore} reads its command line. */
 final class RestoreRequestTest {
   private static final String REST = " --id 1 --members=1,2 --data-dir new";
 

@@ -28,10 +28,10 @@ class HealthMessagesTest {
   }
 
   @Test
-  void anEarlierReleaseGetsAndReturnsTheCopyThatIsFurthestBehind() {
-    var withoutList = HealthMessages.message(TWO_COPIES).toBuilder().clearCopies().build();
+  void clientsAreShownTheCopyThatIsFurthestBehind() {
+    var message = HealthMessages.message(TWO_COPIES);
 
-    assertThat(received(withoutList).copies().all())
-        .containsExactly(new Copy(BackupCopies.UNNAMED, 5, 300, 500));
+    assertThat(message.getCopyIndex()).isEqualTo(5);
+    assertThat(message.getCopyCompleteMs()).isEqualTo(300);
   }
 }
