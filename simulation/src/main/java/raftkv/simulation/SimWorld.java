@@ -87,6 +87,9 @@ public final class SimWorld {
   /** The machines that are switched off until an operator needs them. */
   private final Set<NodeId> unused = new TreeSet<>();
 
+  /** The paths of the checkpoints in which a bit was flipped. */
+  private final Set<String> rottenCheckpoints = new TreeSet<>();
+
   private final FaultBudget budget;
   private final List<SimClient> clients = new ArrayList<>();
   private final ClientNetwork clientNetwork;
@@ -475,6 +478,11 @@ public final class SimWorld {
         });
   }
 
+  /** If this is a peer's snapshot that the node has verified but not loaded, it may exit once. */
+  void checkpointRotted(SimNode node, String name) {
+    rottenCheckpoints.add(node.disk().describe(name));
+  }
+
   /** Handles a process that exited or could not start. Only expected failures are allowed. */
   private void onFailure(SimNode node, NodeFailure failure) {
     trace.add(TraceEvent.FAILED, node.id().value(), failure.exitCode().code(), 0, 0);
@@ -491,7 +499,10 @@ public final class SimWorld {
     boolean refused = failure.exitCode() == ExitCode.UNAVAILABLE && diskFaults.wasDeniedResources();
     boolean diskFault =
         failure.exitCode() == ExitCode.WRITE_FAILED || failure.exitCode() == ExitCode.UNAVAILABLE;
-    if (!refused && !(diskFault && diskFaults.hasFailed())) {
+    boolean unreadable =
+        failure.exitCode() == ExitCode.WRITE_FAILED
+            && rottenCheckpoints.removeIf(failure.sentence()::startsWith);
+    if (!refused && !unreadable && !(diskFault && diskFaults.hasFailed())) {
       String sentence = "node " + node.id() + " ends: " + failure.sentence();
       throw violations.violated("exit code " + failure.exitCode().code(), sentence);
     }

@@ -126,6 +126,7 @@ final class ValueFaults {
         lost ? EventCounts.Kind.LOST_CHECKPOINT : EventCounts.Kind.CHECKPOINT_ROT;
     if (rot.canFlip(name, offset) && happens(node, kind, 0)) {
       world.checker().damaged(node.id());
+      world.checkpointRotted(node, name);
       rot.flip(name, offset);
       if (lost || draw(0, 1) == 0) {
         restart(node);
