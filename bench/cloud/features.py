@@ -453,7 +453,9 @@ class Race:
         seconds_until(is_quiet, 0.5)
 
     def warm_up(self, cluster: Cluster) -> None:
-        seconds = (ETCD_WARM_UP_SECONDS if cluster.system.is_etcd else WARM_UP_SECONDS) * min(self.scale, 1)
+        # The clusters warm up at once, so each has only its share of the CPU.
+        shared = WARM_UP_SECONDS * sum(not other.system.is_etcd for other in self.clusters)
+        seconds = (ETCD_WARM_UP_SECONDS if cluster.system.is_etcd else shared) * min(self.scale, 1)
         with self.counting_elections(cluster, "the warm-up"), contextlib.ExitStack() as undo:
             turns = [row.prepare(Rival(self, cluster, undo, FEW)) for row in ROWS[:3]] * 6
             for turn in turns:
