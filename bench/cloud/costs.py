@@ -1,37 +1,16 @@
-"""Cases that measure what a single small request costs, and the memory of a node."""
+"""Cases that measure what a small put writes to the disk, and the memory of a node."""
 
 import time
 from functools import partial
 
-from cluster import Cluster, Node, debian_program, each
+from cluster import Cluster, each
 from session import Session
 from speed import PAGE_BYTES, succeeded
-
-CALLS_PER_ROUND = 10
 
 # etcd takes a snapshot after 10,000 entries.
 PUTS = 10_200
 PUTS_PER_SECOND = 10
 KEYS = 1000
-
-
-def run_command(node: Node, *words: str) -> float:
-    """Runs the system's own command line client, and returns its seconds."""
-    program = debian_program("etcdctl") if node.system.is_etcd else node.system.path / "bin/kv-cli"
-    begin = time.monotonic()
-    node.host.run(program, "--endpoints=localhost:2379", *words)
-    return time.monotonic() - begin
-
-
-def command(session: Session) -> None:
-    """One get from a shell: kv-cli beside etcdctl."""
-    with session.clusters() as clusters:
-        for cluster in clusters:
-            run_command(cluster.leader(), "put", "greeting", "hello")
-            succeeded(cluster.leader().load("get", 5))
-        for _ in range(CALLS_PER_ROUND):
-            for cluster in session.in_turns(clusters):
-                session.record(cluster, "one get, s", run_command(cluster.leader(), "get", "greeting"))
 
 
 def record_wear(session: Session, cluster: Cluster) -> None:
