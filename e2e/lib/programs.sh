@@ -134,11 +134,6 @@ revert_last_delete() {
   [ $code -le 1 ] || fail "revert exited with code $code"
 }
 
-# Users and membership changes need the newest level. A write before it is reached would delay it by minutes.
-await_newest_level() { eventually "the cluster has the newest level" has_newest_level; }
-
-has_newest_level() { cli upgrade >&2; }
-
 # Sets ended (the id of the killed node) and successor.
 kill_leader() {
   end_leader KILL

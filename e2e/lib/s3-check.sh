@@ -123,7 +123,6 @@ start_one_node() {
   choose_ports
   export KV_ENDPOINTS=127.0.0.1:${ports[1]}
   start_nodes
-  await_newest_level
 }
 
 # has_copied INDEX: whether the off-site copy goes beyond it.

@@ -177,7 +177,7 @@ class CacheIT {
   void aRestoreAndARevokedPermissionStopTheCache() throws Exception {
     try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.startAll();
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       try (KvClient root = connectAs(cluster, "root");
           KvClient app = connectAs(cluster, "app")) {
         app.put("c/a", "1");

@@ -107,7 +107,7 @@ class ClusterHealthIT {
       certificates.install(node, "--http-port", port, "--disk-quota", "" + DISK_BYTES);
       start(node);
     }
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     client = cluster.connect(LIMIT);
   }
 

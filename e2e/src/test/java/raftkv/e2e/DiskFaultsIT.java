@@ -276,7 +276,7 @@ class DiskFaultsIT {
               directory.resolve("disk" + node.id()), node.dataDirectory(), DISK_MEGABYTES));
     }
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
   }
 
   private SmallDisk disk(NodeProcess node) {

@@ -102,7 +102,7 @@ class LastWriteIT {
       int torn = 0;
       for (int kills = 0; kills <= KILLS; kills++) {
         node.start();
-        cluster.awaitNewestLevel();
+        cluster.awaitHealthy();
         assertThat(node.console()).noneMatch(line -> line.matches(".*(damaged|corrupt).*"));
         torn += node.console().stream().anyMatch(line -> line.contains("torn tail")) ? 1 : 0;
         try (KvClient client = cluster.connect(PATIENCE)) {
@@ -156,7 +156,7 @@ class LastWriteIT {
 
   private static void writeAndKill(Cluster cluster) {
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     try (KvClient client = cluster.connect(PATIENCE)) {
       client.put("key", "an older value");
       long index = client.put("key", LAST).modIndex();

@@ -48,7 +48,7 @@ class ManyTlsClientsIT {
       cluster.nodes().forEach(setUp.andThen(certificates::install));
       cluster.useTls(certificates.client("client-web"));
       cluster.nodes().forEach(node -> node.startWithHeap("1g"));
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       NodeProcess leader = cluster.awaitLeader();
       long term = cluster.awaitValue("the term", () -> cluster.status(leader)).getTerm();
 

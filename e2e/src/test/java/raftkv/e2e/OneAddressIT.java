@@ -98,7 +98,7 @@ class OneAddressIT {
       from.usePeers(peers.toString());
     }
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
   }
 
   private void write(KvClient client) {

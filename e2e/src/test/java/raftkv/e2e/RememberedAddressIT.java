@@ -87,7 +87,7 @@ class RememberedAddressIT {
         node.kill();
         node.wipe();
         node.start();
-        cluster.awaitNewestLevel();
+        cluster.awaitHealthy();
         assertThat(write(writer)).isEqualTo(FAILED);
         assertThat(cluster.awaitValue("a status", () -> cluster.status(node)).getSessionCount())
             .isZero();
@@ -111,7 +111,7 @@ class RememberedAddressIT {
         node.usePeers("1=kv1.test:" + cluster.node(1).port() + ",2=kv2.test:" + peer.port());
         start(node);
       }
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       hosts("hosts1", "");
       peer.kill();
       start(peer);

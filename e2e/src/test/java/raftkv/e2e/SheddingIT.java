@@ -54,7 +54,6 @@ class SheddingIT {
         node.limitHeap("256m");
       }
       cluster.startAll();
-      cluster.awaitNewestLevel();
       NodeProcess leader = cluster.awaitHealthy();
       NodeProcess follower = cluster.without(leader).get(0);
 

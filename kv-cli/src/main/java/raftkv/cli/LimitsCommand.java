@@ -30,8 +30,7 @@ import raftkv.units.ByteSizes;
       "Changes apply to all nodes, without a restart. Lowering a limit keeps all stored keys."
           + " The limits on the index and on leases depend on the smallest KV_HEAP.",
       "",
-      "Exit codes: 0 success; 3 the cluster is unavailable; 5 a value is out of range, or"
-          + " needs a newer format level.",
+      "Exit codes: 0 success; 3 the cluster is unavailable; 5 a value is out of range.",
     })
 final class LimitsCommand implements Subcommand {
 

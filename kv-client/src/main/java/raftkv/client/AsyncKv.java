@@ -56,7 +56,7 @@ public final class AsyncKv {
 
   /**
    * Deletes a key without fetching its value, so that the cluster need not read it or store it for
-   * a retry. Below format level 5, the result still has the entry.
+   * a retry.
    *
    * @param modIndex the condition, as in {@link #deleteIf}; empty for none
    */

@@ -306,7 +306,7 @@ public final class ClusterCalls {
   /**
    * Makes the cluster forget which client ids have lost their sessions, so that new ids work
    * without a session start again. An old write without one that arrives afterwards is applied a
-   * second time. Never retried, and authorized like {@link #setLimits}. Needs format level 7.
+   * second time. Never retried, and authorized like {@link #setLimits}.
    */
   public CompletableFuture<ForgetClientIdsResponse> forgetClientIds() {
     return engine.submit(

@@ -133,7 +133,7 @@ public final class RaftRuntime {
     this.limits = new LimitMonitor(context, ports, routers.writes::begin);
     this.tokenKeys = new TokenKeyRotation(context, ports, routers.writes::begin);
     this.tokenSharing = new TokenSharing(context, ports);
-    this.members = new Members(context, ports, inbox, routers, snapshots.sending, level::heldBack);
+    this.members = new Members(context, ports, inbox, routers, snapshots.sending);
     this.partial = new PartialStateMarker(context, ports.fences(), inbox);
     partial.open(found);
     this.afterTurn = new AfterTurn(inbox);
@@ -320,11 +320,11 @@ public final class RaftRuntime {
     routers.checkLeadership();
     leases.check();
     snapshots.check();
-    level.check();
+    level.check(readiness.hasServed());
     limits.check();
     tokenKeys.check();
     tokenSharing.check();
-    notices.check(readiness.hasServed());
+    notices.check(readiness.hasServed() && !ports.machine().isBelowServedLevel());
   }
 
   private void endRemainingRequests() {

@@ -11,6 +11,7 @@ import raftkv.node.turn.TextFormat;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.StateMachine;
 import raftkv.ports.Transport;
+import raftkv.raft.DiskSpace;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.MemberLevel;
@@ -22,21 +23,22 @@ import raftkv.raft.StoredLog;
 import raftkv.raft.Write;
 
 /**
- * The level of the replicated state, while nodes are replaced one at a time by a newer program. The
- * leader raises it when every member's program knows the new level (safety rule 5.7). Programs that
- * do not know it are refused from the moment at which the entry that raises it is in the log
- * (safety rule 5.8). Owned by the loop.
+ * Raises the level of the replicated state (safety rule 5.7, ADR 46).
+ *
+ * <pre>
+ *   the state's level   the leader raises it
+ *   below the served    at once, because all peers support the served level; clients wait
+ *   any other           when all members have supported a newer level for the upgrade delay
+ * </pre>
+ *
+ * <p>Programs that do not know a level are refused as soon as its raise is in the log (safety rule
+ * 5.8). Owned by the loop.
  */
 final class StateLevel {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
 
-  /** In this time, the members of a new cluster tell its leader which levels they know. */
-  private static final long NEW_CLUSTER_NANOS = 5_000_000_000L;
-
-  /** For this long, a leader that began without data may still skip the delay of a raise. */
-  private static final long EARLY_WRITES_NANOS = 10_000_000_000L;
-
-  private static final long NO_DATA = Long.MAX_VALUE;
+  /** A leader of this release proposes the raise as soon as it can confirm a read. */
+  private static final long OVERDUE_NANOS = 2_000_000_000L;
 
   /** An entry in the log that raises the level, and may not be applied yet. */
   private record Raise(long index, int level) {}
@@ -47,12 +49,6 @@ final class StateLevel {
 
   /** The raises in the log to levels above {@link #reached}. */
   private final Set<Raise> raises = new LinkedHashSet<>();
-
-  /**
-   * The first term that may have written data, which an earlier version would need after a
-   * rollback. It is 0 for data in a snapshot.
-   */
-  private long firstDataTerm = NO_DATA;
 
   /** The level that the links require of peers. */
   private int required = 1;
@@ -65,13 +61,10 @@ final class StateLevel {
 
   private long lookNanos = Long.MIN_VALUE;
 
-  /** The current term, and since when this node knows its leader. */
+  /** Since when this node has expected a raise from the leader of {@link #term}. */
+  private long expectedNanos;
+
   private long term;
-
-  private long ledNanos;
-
-  /** Whether this node, as leader, has seen a member that runs an older program. */
-  private boolean sawOlderProgram;
 
   StateLevel(NodeContext context, NodePorts ports) {
     this.context = context;
@@ -82,7 +75,6 @@ final class StateLevel {
 
   /** Looks for raises in the log that this run begins with. Blocks; called before the loop runs. */
   void scan(StoredLog log) {
-    firstDataTerm = machine.appliedIndex() > 0 ? 0 : NO_DATA;
     long last = context.raft.view().lastIndex();
     Iterator<LogEntry> entries = log.after(machine.appliedIndex()).iterator();
     for (long index = machine.appliedIndex();
@@ -109,7 +101,6 @@ final class StateLevel {
     if (write != null && mayRise()) {
       if (write.reset() != null) {
         raises.clear();
-        firstDataTerm = 0;
       }
       write.entries().forEach(this::look);
     }
@@ -123,8 +114,6 @@ final class StateLevel {
     int level = machine.levelRaisedBy(entry.body());
     if (level > reached) {
       raises.add(new Raise(entry.index(), level));
-    } else if (level == 0) {
-      firstDataTerm = Math.min(firstDataTerm, entry.term());
     }
   }
 
@@ -138,7 +127,7 @@ final class StateLevel {
           reached,
           place());
     }
-    if (FormatLevel.of(reached).allowsOffers()) {
+    if (reached >= FormatLevel.SERVED.number()) {
       context.raft.allowOffers();
     }
     int now = highestInLog();
@@ -162,49 +151,56 @@ final class StateLevel {
     return machine.level() < machine.newestLevel();
   }
 
-  /** Proposes to raise the level if nothing holds it back. Called once a turn. */
-  void check() {
+  /**
+   * Proposes to raise the level if nothing holds it back. Called once a turn.
+   *
+   * @param hasCaughtUp whether a linearizable read has completed since this node started
+   */
+  void check(boolean hasCaughtUp) {
     updateLinks();
-    if (mayRise() && (context.raft.leader() == null || term != context.raft.term())) {
-      term = context.raft.term();
-      ledNanos = context.now();
-    }
-    context.setLevelRises(rises());
-    if (!mayRise() || !context.raft.isLeader() || context.now() < lookNanos) {
+    checkOverdue(hasCaughtUp);
+    if (!mayRise() || !context.raft.hasAppliedFirstEntry() || context.now() < lookNanos) {
       return;
     }
     lookNanos = context.now() + context.config.raft().elections().heartbeatNanos();
-    for (MemberLevel member : context.raft.memberLevels()) {
-      sawOlderProgram |= member.newestLevel() > 0 && member.newestLevel() < machine.newestLevel();
-    }
     if (heldBack().isEmpty()) {
-      propose(newestOfAll());
+      propose(machine.isBelowServedLevel() ? machine.servedLevel() : newestOfAll());
     }
+  }
+
+  /** A leader of 1.7.0 waits for all members, and then for the delay or the operator. */
+  private void checkOverdue(boolean hasCaughtUp) {
+    boolean expectsRaise =
+        machine.isBelowServedLevel()
+            && hasCaughtUp
+            && highestInLog() < machine.servedLevel()
+            && !context.raft.isLeader()
+            && context.hasLeaderContact();
+    if (!expectsRaise || term != context.raft.term()) {
+      term = context.raft.term();
+      expectedNanos = context.now();
+    }
+    boolean isOverdue = context.now() - expectedNanos >= OVERDUE_NANOS;
+    if (isOverdue && !context.state.isRaiseOverdue()) {
+      LOG.warn(
+          "not serving: the cluster has format level {}, and this version needs {}: run kv-cli"
+              + " upgrade finish, or make this node the leader {}",
+          machine.level(),
+          machine.servedLevel(),
+          place());
+    }
+    context.state.setRaiseOverdue(isOverdue);
   }
 
   /**
-   * Whether a newer level comes at once, so that requests that need it wait: the raise is on its
-   * way through the log, or the cluster is new.
+   * Proposes the raise. If a later leader drops the entry, it proposes its own. It may use the
+   * disk's reserve, because the deletes that would free space wait for it.
    */
-  private boolean rises() {
-    if (!mayRise()) {
-      return false;
-    }
-    if (!raises.isEmpty()) {
-      return true;
-    }
-    return firstDataTerm == NO_DATA
-        && context.now() - ledNanos < NEW_CLUSTER_NANOS
-        && context.raft.memberLevels().stream()
-            .noneMatch(member -> member.newestLevel() == machine.level());
-  }
-
-  /** Proposes the raise. If a later leader drops the entry, it proposes its own. */
   private void propose(int level) {
-    ProposeResult result = context.raft.propose(machine.raiseCommand(level));
+    ProposeResult result = context.raft.propose(machine.raiseCommand(level), DiskSpace.RESERVE);
     if (result instanceof ProposeResult.Accepted accepted) {
       raises.add(new Raise(accepted.position().index(), level));
-      LOG.info("upgrading to format level {}: all members support it {}", level, place());
+      LOG.info("upgrading to format level {} {}", level, place());
     }
   }
 
@@ -235,6 +231,8 @@ final class StateLevel {
       return "the leader is not ready yet";
     } else if (!raises.isEmpty()) {
       return "the upgrade to level " + highestInLog() + " is not committed yet";
+    } else if (machine.isBelowServedLevel()) {
+      return "";
     }
     long held = Long.MAX_VALUE;
     for (MemberLevel member : context.raft.memberLevels()) {
@@ -243,24 +241,13 @@ final class StateLevel {
       }
       held = Math.min(held, member.heldNanos());
     }
-    long delay = isNewCluster() || isFinished ? 0 : context.config.upgradeDelayNanos();
+    long delay = isFinished ? 0 : context.config.upgradeDelayNanos();
     return held >= delay
         ? ""
         : "all members support level "
             + newestOfAll()
             + "; the upgrade starts in "
             + TextFormat.seconds(delay - held);
-  }
-
-  /**
-   * Whether there is nothing to roll back to: the cluster has no data, or only writes that reached
-   * this leader just before it could propose the raise.
-   */
-  private boolean isNewCluster() {
-    return firstDataTerm == NO_DATA
-        || (firstDataTerm == term
-            && !sawOlderProgram
-            && context.now() - ledNanos < EARLY_WRITES_NANOS);
   }
 
   private static String obstacle(NodeId node, int newestLevel) {

@@ -104,8 +104,7 @@ final class StatusReport {
             : ports.machine().appliedIndex(),
         leader,
         context.members().committedIndex(),
-        leaderAddress == null ? "" : leaderAddress,
-        context.doesLevelRise());
+        leaderAddress == null ? "" : leaderAddress);
   }
 
   private Condition condition(NodeView view, long contactAgeNanos, NodeStatus.Service service) {
@@ -142,7 +141,8 @@ final class StatusReport {
     if (context.lag.holdsStaleReads() || context.lag.isBehind(ports.machine().appliedIndex())) {
       return NodeState.CATCHING_UP;
     }
-    return new Condition(context.state.awaitsReadIndex() ? Kind.RECOVERING : Kind.READS_TIME_OUT);
+    boolean isRecovering = context.state.awaitsReadIndex() || ports.machine().isBelowServedLevel();
+    return new Condition(isRecovering ? Kind.RECOVERING : Kind.READS_TIME_OUT);
   }
 
   private Condition storageCondition() {

@@ -32,6 +32,12 @@ public enum FormatLevel {
   /** The newest level that this release knows. */
   public static final FormatLevel NEWEST = HEX_IDS;
 
+  /**
+   * The oldest level at which a node serves clients, and which its peers must support. It is the
+   * newest level of release 1.7.0. A leader raises an older state at once.
+   */
+  public static final FormatLevel SERVED = HEX_IDS;
+
   private static final FormatLevel[] BY_NUMBER = values();
 
   /**
@@ -57,23 +63,8 @@ public enum FormatLevel {
     return includes(HISTORY);
   }
 
-  /** Whether a node can mark a write that it forwards, and find it in the log (safety rule 3.5). */
-  public boolean marksWrites() {
-    return includes(HISTORY);
-  }
-
-  /** Whether every member recognizes a marked write that it has already proposed (ADR 54). */
-  public boolean resendsWrites() {
-    return includes(ON_DISK);
-  }
-
   /** Whether large values leave the heap, so that a snapshot is a checkpoint (ADR 59). */
   public boolean storesValuesOnDisk() {
-    return includes(ON_DISK);
-  }
-
-  /** Whether the log may exceed the heap. Older releases load all of it at startup (ADR 61). */
-  public boolean keepsLogOnDisk() {
     return includes(ON_DISK);
   }
 
@@ -107,29 +98,9 @@ public enum FormatLevel {
     return includes(LARGE_TXNS);
   }
 
-  /** Whether every leader sends its commit index without waiting for a heartbeat (ADR 111). */
-  public boolean announcesCommits() {
-    return includes(MARGINS);
-  }
-
-  /** Whether every leader accepts {@link Transport#MAX_FORWARDS} writes from a follower. */
-  public boolean hasWideForwardWindow() {
-    return includes(MARGINS);
-  }
-
-  /** Whether every leader gives leases the same margins, whatever its timeouts (ADR 113). */
-  public boolean hasFixedLeaseMargins() {
-    return includes(MARGINS);
-  }
-
   /** Whether sessions have their own share of the heap, and so do not fill the store (ADR 119). */
   public boolean budgetsSessions() {
     return includes(MARGINS);
-  }
-
-  /** Whether every member acknowledges what it has committed by itself, in any run (ADR 131). */
-  public boolean allowsOffers() {
-    return includes(OFFERS);
   }
 
   /** Whether the client ids of evicted sessions go into a filter (ADR 133). */

@@ -32,9 +32,6 @@ public interface LeaseBook {
   /** Up to {@code limit} leases by ascending id, starting at {@code fromId}. */
   List<Lease> page(long fromId, int limit);
 
-  /** Whether the state counts silent leases down by ticks, which it does from level 3 on. */
-  boolean hasTicks();
-
   int count();
 
   /** The number of leases above which apply rejects a grant, whatever the heap. */
@@ -53,8 +50,8 @@ public interface LeaseBook {
   Bytes endCommand(List<Lease> leases);
 
   /**
-   * The command that stores {@code leftMillis} of these leases. If the state has ticks, it first
-   * counts all silent leases down by {@code elapsedMillis}.
+   * The command that stores {@code leftMillis} of these leases. It first counts all * silent leases
+   * down by {@code elapsedMillis}.
    */
   Bytes timesCommand(long elapsedMillis, List<Lease> leases);
 }

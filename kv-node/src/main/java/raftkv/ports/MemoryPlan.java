@@ -102,11 +102,6 @@ public final class MemoryPlan {
     return Math.max(stateWhileSnapshotting(heapBytes) - stateBytes, least);
   }
 
-  /** The log below level 3, which is held in memory. */
-  public static long logInMemory(long heapBytes) {
-    return heapBytes / 4;
-  }
-
   /** The cache of log entries. It can grow to four times this size. */
   public static long logCache(long heapBytes) {
     return heapBytes / 64;

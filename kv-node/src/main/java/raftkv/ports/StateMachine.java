@@ -131,6 +131,14 @@ public interface StateMachine {
   /** The newest level that this program knows. It never changes while the process runs. */
   int newestLevel();
 
+  /** {@link FormatLevel#SERVED}, except in tests that write old data or play a later upgrade. */
+  int servedLevel();
+
+  /** Whether clients have to wait for a raise of the level (safety rule 5.9). */
+  default boolean isBelowServedLevel() {
+    return level() < servedLevel();
+  }
+
   /**
    * Returns the body of the COMMAND entry that raises the state to a level, from any lower one.
    *
@@ -170,7 +178,7 @@ public interface StateMachine {
    */
   record Mark(long run, int number) {}
 
-  /** Returns the command with a mark, which changes nothing of its effect. Only at level 2. */
+  /** Returns the command with a mark, which changes nothing of its effect. */
   Bytes marked(Bytes command, Mark mark);
 
   /** Returns the mark of a command, or null. */

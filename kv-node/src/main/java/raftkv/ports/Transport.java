@@ -32,9 +32,6 @@ public interface Transport {
   /** The number of forwarded writes that may be under way from one node to another. */
   int MAX_FORWARDS = 2_048;
 
-  /** The number that applies below format level 5. */
-  int MAX_FORWARDS_BELOW_LEVEL_5 = 256;
-
   /** The total size of their commands; one write is always allowed. */
   int MAX_FORWARD_BYTES = 16 << 20;
 

@@ -13,7 +13,6 @@ import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
@@ -27,7 +26,6 @@ import raftkv.state.model.Access;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
-import raftkv.state.model.Principal;
 import raftkv.state.model.Rejection;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
@@ -50,9 +48,6 @@ public final class KvService {
 
   /** How long a request waits for the state that can verify its caller. */
   private static final long CATCH_UP_NANOS = 2_000_000_000L;
-
-  /** How often a read that waits for a level checks whether it is still about to come. */
-  private static final long LEVEL_CHECK_NANOS = 100_000_000L;
 
   /** When a write is acknowledged. */
   public enum Acknowledge {
@@ -176,8 +171,8 @@ public final class KvService {
   }
 
   /**
-   * Replicates a transaction without identity, and acknowledges it once it is applied here. From
-   * level 3 on, only the outbound budget limits its result, and only this node loads its values.
+   * Replicates a transaction without identity, and acknowledges it once it is applied here. Only
+   * the outbound budget limits its result, and only this node loads its values.
    */
   public <A> void transact(
       TxnBranches branches,
@@ -199,7 +194,7 @@ public final class KvService {
   /** The node's id sets a ticket apart from those of its peers, and the clock from earlier runs. */
   private long ticketFor(TxnBranches branches) {
     boolean mayBeWithheld = branches.readsValues() || branches.hasManyResults();
-    if (!FormatLevel.of(machine.level()).storesValuesOnDisk() || !mayBeWithheld) {
+    if (!mayBeWithheld) {
       return Txn.NO_TICKET;
     }
     lastTicket = Math.max(lastTicket + 1, requests.nowNanos());
@@ -219,7 +214,8 @@ public final class KvService {
     boolean identified = command.identity() != null;
     Consumer<KvCommand> propose =
         decoded -> {
-          Bytes encoded = CommandCodec.encode(decoded, principalOf(exchange));
+          Bytes encoded =
+              CommandCodec.encode(decoded, exchange.responder.credentials().principal(machine));
           exchange.setEncoded(encoded);
           WriteRequest request =
               new WriteRequest(
@@ -244,12 +240,6 @@ public final class KvService {
     Bytes encoded = CommandCodec.encode(command);
     exchange.setEncoded(encoded);
     return () -> CommandCodec.decode(encoded);
-  }
-
-  private Principal principalOf(Exchange<?> exchange) {
-    return FormatLevel.of(machine.level()).hasUsers()
-        ? exchange.responder.credentials().principal(machine)
-        : Principal.ANONYMOUS;
   }
 
   /**
@@ -301,30 +291,21 @@ public final class KvService {
   }
 
   /**
-   * Looks something up once the state has the requested consistency and at least this level. Like
-   * all reads, it checks the permit in the state that answers.
+   * Looks something up once the state has the requested consistency . Like all reads, it checks the
+   * permit in the state that answers.
    */
   public <A> void read(
-      ReadRequest request,
-      FormatLevel level,
-      Permit permit,
-      Responder<A> responder,
-      Lookup<A> lookup) {
+      ReadRequest request, Permit permit, Responder<A> responder, Lookup<A> lookup) {
     Exchange<A> exchange = reading(permit, responder);
     if (exchange.admitRead()) {
-      read(request, level, permit, exchange, lookup);
+      read(request, permit, exchange, lookup);
     }
   }
 
   private <A> void read(
-      ReadRequest request,
-      FormatLevel level,
-      Permit permit,
-      Exchange<A> exchange,
-      Lookup<A> lookup) {
+      ReadRequest request, Permit permit, Exchange<A> exchange, Lookup<A> lookup) {
     whenReadable(
         request,
-        level,
         permit,
         exchange,
         () -> {
@@ -335,32 +316,29 @@ public final class KvService {
           long bytes = exchange.responder.sizeOf(response);
           if (exchange.reserve(
               bytes,
-              () ->
-                  read(repeated(request, requests.nowNanos()), level, permit, exchange, lookup))) {
+              () -> read(repeated(request, requests.nowNanos()), permit, exchange, lookup))) {
             exchange.succeed(response, bytes);
           }
         });
   }
 
   /**
-   * Reads keys once the state has the requested consistency and at least this level.
+   * Reads keys once the state has the requested consistency .
    *
    * @param header called on the loop at the moment of which the view shows the state
    */
   public <H, A> void scan(
       ReadRequest request,
-      FormatLevel level,
       Permit permit,
       Responder<A> responder,
       Supplier<H> header,
       Scan<H, A> scan) {
-    fetch(request, level, permit, responder, header, (view, at) -> Draft.of(scan.read(view, at)));
+    fetch(request, permit, responder, header, (view, at) -> Draft.of(scan.read(view, at)));
   }
 
   /** As {@link #scan}, for a response that contains values. */
   public <H, A> void fetch(
       ReadRequest request,
-      FormatLevel level,
       Permit permit,
       Responder<A> responder,
       Supplier<H> header,
@@ -371,7 +349,7 @@ public final class KvService {
     }
     PendingScan<H, A> pending =
         new PendingScan<>(scheduler, machine, request, permit, exchange, header, scan, 0);
-    whenReadable(request, level, permit, exchange, pending::tryOnLoop);
+    whenReadable(request, permit, exchange, pending::tryOnLoop);
   }
 
   /** As {@link #fetch}, for a transaction that cannot write. */
@@ -396,8 +374,7 @@ public final class KvService {
     // This node may lag, so only a current state can refuse.
     boolean mayBeTooLong = TxnRules.refusalOf(branches, machine.limits()) != null;
     whenReadable(
-        mayBeTooLong ? linearizable(request.deadlineNanos()) : request,
-        FormatLevel.HISTORY,
+        mayBeTooLong ? linearizable(request.deadlineNanos()) : request.withHistory(),
         permit,
         exchange,
         () -> {
@@ -409,21 +386,15 @@ public final class KvService {
   }
 
   /** Runs the action once the state may be read. The responder gets only a refusal or failure. */
-  public void whenReadable(
-      ReadRequest request, FormatLevel level, Responder<?> responder, Runnable action) {
-    whenReadable(request, level, Permit.PUBLIC, exchange(responder), action::run);
+  public void whenReadable(ReadRequest request, Responder<?> responder, Runnable action) {
+    whenReadable(request, Permit.PUBLIC, exchange(responder), action::run);
   }
 
   /** The node limits only the number of the reads that wait in it, so large ones are parked. */
   private void whenReadable(
-      ReadRequest request,
-      FormatLevel level,
-      Permit permit,
-      Exchange<?> exchange,
-      Exchange.Step step) {
+      ReadRequest request, Permit permit, Exchange<?> exchange, Exchange.Step step) {
     Consumer<Outcome<Long>> next =
-        outcome ->
-            exchange.proceed(outcome, () -> onReadable(request, level, permit, exchange, step));
+        outcome -> exchange.proceed(outcome, () -> onReadable(request, permit, exchange, step));
     if (exchange.heapBytes() <= MAX_UNPARKED_BYTES) {
       requests.read(request, next);
     } else if (exchange.park()) {
@@ -436,17 +407,12 @@ public final class KvService {
    * state that may lag turns a caller away only if no newer one can be had.
    */
   private void onReadable(
-      ReadRequest request,
-      FormatLevel level,
-      Permit permit,
-      Exchange<?> exchange,
-      Exchange.Step step)
+      ReadRequest request, Permit permit, Exchange<?> exchange, Exchange.Step step)
       throws Rejection {
     Credentials caller = exchange.responder.credentials();
     boolean isStale = request.consistency() instanceof Stale;
-    Exchange.Step next = () -> requireLevel(request, level, exchange, step);
     if (isStale && caller.needNewerState(machine)) {
-      catchUp(requests, request.deadlineNanos(), exchange, next);
+      catchUp(requests, request.deadlineNanos(), exchange, step);
     } else if (isStale && permit.refusalOf(caller, machine) != null) {
       tryToCatchUp(
           requests,
@@ -454,33 +420,11 @@ public final class KvService {
           exchange,
           outcome -> {
             if (exchange.permits(permit, machine)) {
-              exchange.proceed(outcome, next);
+              exchange.proceed(outcome, step);
             }
           });
     } else {
-      next.run();
-    }
-  }
-
-  /**
-   * Only a linearizable read proves that the level is too low, because this node may lag. If the
-   * cluster is about to raise it, the read waits for the next entry (safety rule 5.9).
-   */
-  private void requireLevel(
-      ReadRequest request, FormatLevel level, Exchange<?> exchange, Exchange.Step step)
-      throws Rejection {
-    long nextCheck = requests.nowNanos() + LEVEL_CHECK_NANOS;
-    if (FormatLevel.of(machine.level()).includes(level)) {
       step.run();
-    } else if (!(request.consistency() instanceof ReadRequest.Linearizable)) {
-      whenReadable(linearizable(request.deadlineNanos()), level, Permit.PUBLIC, exchange, step);
-    } else if (requests.header().levelRises() && nextCheck < request.deadlineNanos()) {
-      requests.read(
-          new ReadRequest(new Stale(machine.appliedIndex() + 1, 0), nextCheck),
-          appliedOrNot ->
-              exchange.run(() -> whenReadable(request, level, Permit.PUBLIC, exchange, step)));
-    } else {
-      exchange.refuse(Refusal.levelTooLow());
     }
   }
 
@@ -563,16 +507,7 @@ public final class KvService {
     askForLease(
         request,
         withState,
-        outcome -> {
-          Runnable finish = () -> exchange.proceed(outcome, () -> action.accept(outcome.get()));
-          if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)
-              && !FormatLevel.of(machine.level()).hasHistory()) {
-            whenReadable(
-                linearizable(request.deadlineNanos()), FormatLevel.HISTORY, responder, finish);
-          } else {
-            finish.run();
-          }
-        });
+        outcome -> exchange.proceed(outcome, () -> action.accept(outcome.get())));
   }
 
   /** Wraps the callback of any other request to the node, so that it fails only this request. */
@@ -591,14 +526,9 @@ public final class KvService {
     return exchange;
   }
 
-  /**
-   * The read that waits until this node has applied a committed entry. Below level 5, a leader need
-   * not announce the commit before its next heartbeat, so it is asked.
-   */
-  static ReadRequest applied(long index, KvStateMachine machine, long deadlineNanos) {
-    return machine.appliedIndex() >= index || FormatLevel.of(machine.level()).announcesCommits()
-        ? new ReadRequest(new Stale(index, 0), deadlineNanos)
-        : linearizable(deadlineNanos);
+  /** The read that waits until this node has applied a committed entry. */
+  static ReadRequest applied(long index, long deadlineNanos) {
+    return new ReadRequest(new Stale(index, 0), deadlineNanos);
   }
 
   static ReadRequest linearizable(long deadlineNanos) {

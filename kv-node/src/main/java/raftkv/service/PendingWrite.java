@@ -133,7 +133,7 @@ record PendingWrite<A>(
   private Refusal audited(Refusal refusal) {
     Credentials caller = exchange.responder.credentials();
     if (AuthRefusals.lacksCredentials(refusal) && !caller.principal(machine).isAnonymous()) {
-      // This node lags so far that its level did not allow the command to name its caller.
+      // This node lagged so far that it did not know yet that callers need a token.
       return Refusal.notReady("catching up").withFate(refusal.fate());
     }
     caller.audit(refusal);
@@ -163,7 +163,7 @@ record PendingWrite<A>(
     } else {
       // If the read fails, the write still happened.
       scheduler.requests.read(
-          KvService.applied(index, machine, request.deadlineNanos()).asOptional(),
+          KvService.applied(index, request.deadlineNanos()).asOptional(),
           outcome -> exchange.run(() -> respond(response.apply(answer))));
     }
   }

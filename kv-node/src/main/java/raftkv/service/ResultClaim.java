@@ -41,7 +41,7 @@ final class ResultClaim<A> {
     // The read waits for the local apply, and fails if this replica may have diverged.
     long index = written.position().index();
     scheduler.requests.read(
-        KvService.applied(index, write.machine(), write.request().deadlineNanos()),
+        KvService.applied(index, write.request().deadlineNanos()),
         readable -> {
           exchange.run(() -> take(index, readable));
           if (!loading) {

@@ -7,7 +7,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.auth.AuditLog;
 import raftkv.service.auth.AuthRefusals;
@@ -53,7 +52,6 @@ public final class UserService {
         proceed(responder, token -> responder.succeed(response.apply(token)));
     service.whenReadable(
         KvService.linearizable(deadlineNanos),
-        FormatLevel.BASIC,
         responder,
         () -> authenticator.logIn(name, password, responder.credentials(), deadlineNanos, respond));
   }

@@ -129,8 +129,7 @@ final class WriteWindow {
         && write.machine().appliedIndex() < written.position().index()) {
       long index = written.position().index();
       requests.read(
-          KvService.applied(index, write.machine(), write.request().deadlineNanos()),
-          any -> release(cost));
+          KvService.applied(index, write.request().deadlineNanos()), any -> release(cost));
     } else {
       release(cost);
     }

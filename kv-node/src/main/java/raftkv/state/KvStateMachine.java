@@ -83,6 +83,7 @@ public final class KvStateMachine implements StateMachine {
   private @Nullable Membership membership;
   private long appliedIndex;
   private long releasedRevision = 1;
+  private final int servedLevel;
   private final int newestLevel;
   private final long historyBytes;
   private final long historyFloorBytes;
@@ -107,6 +108,17 @@ public final class KvStateMachine implements StateMachine {
    * affects the result of applying the log, so all nodes of a cluster need the same.
    */
   public KvStateMachine(int newestLevel, long historyBytes, long historyFloorBytes) {
+    this(
+        Math.min(newestLevel, FormatLevel.SERVED.number()),
+        newestLevel,
+        historyBytes,
+        historyFloorBytes);
+  }
+
+  /** Creates an empty state with another {@link #servedLevel}, to test upgrades. */
+  public KvStateMachine(
+      int servedLevel, int newestLevel, long historyBytes, long historyFloorBytes) {
+    this.servedLevel = servedLevel;
     this.newestLevel = newestLevel;
     this.historyBytes = historyBytes;
     this.historyFloorBytes = historyFloorBytes;
@@ -117,20 +129,12 @@ public final class KvStateMachine implements StateMachine {
   public Examined examine(Bytes command) {
     try {
       KvCommand decoded = CommandCodec.decode(command);
-      if (!FormatLevel.of(level()).hasUsers() && !CommandCodec.callerOf(command).isAnonymous()) {
-        return new Examined(null, false, 0, FormatLevel.ON_DISK.number());
-      }
       if (!(decoded instanceof KvCommand.Operation operation)) {
         // A cancel changes only its session, as every delete may.
         return new Examined(null, true, sessions.storedBytes(decoded.identity()));
       }
       KvAnswer.Refused refused = operations.refusalOf(operation);
-      // A new cluster is about to get the newest level and its larger limits: the write waits for
-      // it.
-      int level =
-          refused instanceof KvAnswer.LimitExceeded && !FormatLevel.of(level()).hasOnlineLimits()
-              ? Math.max(newestLevel, operation.neededLevel())
-              : operation.neededLevel();
+      int level = operation.neededLevel();
       if (refused != null || level > operations.level()) {
         Refusal refusal = refused == null ? null : refused.refusal();
         return new Examined(refusal, operation.freesSpace(), 0, level);
@@ -413,6 +417,11 @@ public final class KvStateMachine implements StateMachine {
   }
 
   @Override
+  public int servedLevel() {
+    return servedLevel;
+  }
+
+  @Override
   public Bytes raiseCommand(int level) {
     return CommandCodec.encode(RaiseLevel.withDefaults(level, historyBytes));
   }
@@ -568,14 +577,11 @@ public final class KvStateMachine implements StateMachine {
   }
 
   /**
-   * The limits that the APIs check. From level 3 on only the leader checks those in force: this
-   * node may lag, and what was stored under a higher limit must stay readable. An empty node may
-   * not have learned its cluster's level yet.
+   * The limits that the APIs check. Only the leader checks those in force: this node may lag, and
+   * what was stored under a higher limit must stay readable.
    */
   public KvLimits requestLimits() {
-    int expectedLevel =
-        !FormatLevel.of(level()).hasHistory() && keyCount() == 0 ? newestLevel : level();
-    return FormatLevel.of(expectedLevel).hasOnlineLimits() ? operations.highestLimits() : limits();
+    return operations.highestLimits();
   }
 
   /** The cluster's id, or null until SETTINGS is applied. */

@@ -42,11 +42,6 @@ final class LeaseCommands implements LeaseBook {
   }
 
   @Override
-  public boolean hasTicks() {
-    return level.getAsInt() >= CommandKind.LEASE_TICK.level();
-  }
-
-  @Override
   public int count() {
     return table.count();
   }
@@ -84,7 +79,8 @@ final class LeaseCommands implements LeaseBook {
   @Override
   public Bytes timesCommand(long elapsedMillis, List<Lease> leases) {
     LeaseTimes times = new LeaseTimes(leases.stream().map(LeaseCommands::left).toList());
-    return CommandCodec.encode(hasTicks() ? new LeaseTick(elapsedMillis, times) : times);
+    boolean hasTicks = level.getAsInt() >= CommandKind.LEASE_TICK.level();
+    return CommandCodec.encode(hasTicks ? new LeaseTick(elapsedMillis, times) : times);
   }
 
   private static LeaseTimes.Left left(Lease lease) {

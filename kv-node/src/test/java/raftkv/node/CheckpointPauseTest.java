@@ -26,9 +26,6 @@ final class CheckpointPauseTest extends ValueCluster {
     return super.configOf(self)
         .withSnapshots(
             new SnapshotPolicy(
-                usual.minLogBytes(),
-                usual.maxLogBytes(),
-                usual.overloadLogBytes(),
                 usual.minFileBytes(),
                 usual.heapBytes(),
                 usual.interval(),

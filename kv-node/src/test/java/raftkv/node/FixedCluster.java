@@ -78,9 +78,10 @@ public final class FixedCluster extends KvCluster {
         NodeConfig.of(raft).withLog(LogPolicy.DEFAULT.withRetainedBytes(retainedLogBytes)));
   }
 
-  /** Makes each node run an older release from its next start, for tests of upgrades. */
+  /** Makes each node serve and support only that level from its next start. */
   FixedCluster supportingLevel(int level) {
     nodes.forEach(node -> node.newestLevel = level);
+    nodes.forEach(node -> node.servedLevel = level);
     return this;
   }
 

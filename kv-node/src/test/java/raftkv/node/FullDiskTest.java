@@ -50,6 +50,7 @@ final class FullDiskTest extends SmallDisks {
   @ValueSource(ints = {SMALL, LARGE})
   void restartsDoNotUseUpTheReserve(int valueBytes) {
     start(16);
+    cluster.pass(100); // Without this, the last puts get their checkpoint only after a restart.
     fill(valueBytes);
     long used = node.disk.usedBytes();
 

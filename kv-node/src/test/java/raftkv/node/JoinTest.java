@@ -23,7 +23,6 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.members.EncodedRequests;
 import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.Bytes;
@@ -191,24 +190,6 @@ final class JoinTest extends MemberCluster {
     pass(1_000);
 
     assertThat(node(1).status().store().maxIndexBytes()).isEqualTo(MemoryPlan.index(512 << 20));
-  }
-
-  @Test
-  void aJoinerWaitsThroughAnUpgrade() {
-    tuning = config -> config.withUpgradeDelay(3_000 * MILLI);
-    found(3);
-    nodes.forEach(node -> node.newestLevel = 2);
-    nodes.forEach(KvNode::start);
-    write(leader(), put("from level 2"));
-    for (int founder = 1; founder <= 3; founder++) {
-      node(founder).newestLevel = FormatLevel.NEWEST.number();
-      node(founder).restart();
-    }
-
-    KvNode joiner = startJoiner(4);
-
-    awaitCondition(joiner, "kv-cli upgrade finish");
-    assertServes(awaitRole(joiner, MemberRole.VOTER));
   }
 
   @Test

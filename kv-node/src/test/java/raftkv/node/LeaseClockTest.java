@@ -4,32 +4,24 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.KvValue;
-import raftkv.state.model.ModelLimits;
-import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 import raftkv.state.model.TxnStep.LeaseChange;
 
 /** The time of leases: never too short for a holder that renews, and not for ever without one. */
-@ParameterizedClass
-@MethodSource("levels")
 class LeaseClockTest {
   private static final long TTL = 3_000;
 
@@ -38,18 +30,8 @@ class LeaseClockTest {
 
   private final FixedCluster cluster = new FixedCluster(3, 7);
 
-  /** Leases have no ticks until an upgrade has left level 2. */
-  static IntStream levels() {
-    return IntStream.of(FormatLevel.HISTORY.number(), FormatLevel.NEWEST.number());
-  }
-
-  LeaseClockTest(int level) {
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).raisesLevel = false;
-    }
-    cluster.startAll();
-    cluster.awaitLeader();
-    apply(new RaiseLevel(level, ModelLimits.withHistory(1 << 20)));
+  LeaseClockTest() {
+    cluster.form();
     apply(new GrantLease(null, 7, TTL));
     Bytes key = Bytes.wrap("lock".getBytes(StandardCharsets.UTF_8));
     TxnStep lock = new TxnStep.Store(key, KvValue.text(""), false, LeaseChange.ATTACH, 7, false);

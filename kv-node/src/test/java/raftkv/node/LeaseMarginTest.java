@@ -12,12 +12,9 @@ import raftkv.errors.Outcome;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.turn.NodeConfig;
-import raftkv.ports.FormatLevel;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KvCommand;
-import raftkv.state.model.ModelLimits;
-import raftkv.state.model.RaiseLevel;
 
 /** A lease never ends early, and ends soon after its time, however slow its renewals (ADR 113). */
 class LeaseMarginTest {
@@ -26,14 +23,10 @@ class LeaseMarginTest {
 
   private final FixedCluster cluster = new FixedCluster(3, 7);
 
-  private KvNode start(FormatLevel level) {
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).raisesLevel = false;
-    }
+  private KvNode start() {
     cluster.startAll();
     cluster.pass(10_000);
     KvNode leader = cluster.awaitLeader();
-    raiseTo(level);
     apply(new GrantLease(null, LEASE, TTL));
     return leader;
   }
@@ -42,10 +35,6 @@ class LeaseMarginTest {
     cluster.tuning =
         config ->
             NodeConfig.of(config.raft().withTimes(5_000 * MILLI, 10_000 * MILLI, 500 * MILLI));
-  }
-
-  private void raiseTo(FormatLevel level) {
-    apply(new RaiseLevel(level.number(), ModelLimits.withHistory(1 << 20)));
   }
 
   private void apply(KvCommand command) {
@@ -69,7 +58,7 @@ class LeaseMarginTest {
   @ParameterizedTest
   @ValueSource(longs = {170, 400})
   void isRenewedThroughEveryNodeAndExpiresAtLongRoundTrips(long roundTripMillis) {
-    KvNode leader = start(FormatLevel.NEWEST);
+    KvNode leader = start();
     cluster.network.latencyNanos = roundTripMillis * MILLI / 2;
     for (int i = 0; i < 6; i++) {
       cluster.pass(1_000);
@@ -82,10 +71,9 @@ class LeaseMarginTest {
     assertThat(millisUntilItEndsOn(leader) - roundTripMillis).isBetween(TTL + 290, TTL + 310);
   }
 
-  /** The next leader may be of a release whose margin covers only 150 ms. */
   @Test
   void aRenewalThatRacesWithTheExpiryIsEitherKeptOrNotAcknowledged() {
-    KvNode leader = start(FormatLevel.NEWEST);
+    KvNode leader = start();
     cluster.network.latencyNanos = 85 * MILLI;
     millisUntilItEndsOn(leader);
     Set<Boolean> outcomes = new HashSet<>();
@@ -103,16 +91,17 @@ class LeaseMarginTest {
   }
 
   @Test
-  void belowLevel5ALateRenewalIsNotAcknowledgedButLogged() {
-    KvNode leader = start(FormatLevel.LARGE_TXNS);
-    cluster.network.latencyNanos = 85 * MILLI;
+  void aLateRenewalIsNotAcknowledgedButLogged() {
+    useElectionTimeoutsOfUpTo10Seconds();
+    KvNode leader = start();
+    cluster.network.latencyNanos = 550 * MILLI;
 
     assertThat(
             MemberCluster.warningsDuring(
                 () -> assertThat(cluster.await(renew(leader)).isDone()).isFalse()))
         .singleElement()
         .asString()
-        .contains("a lease request is repeated", "170 ms", "150 ms");
+        .contains("a lease request is repeated", "but the limit is");
   }
 
   /**
@@ -133,7 +122,7 @@ class LeaseMarginTest {
 
   @Test
   void theNextLeaderCoversTheLatestRenewalOfItsPredecessor() {
-    KvNode old = start(FormatLevel.NEWEST);
+    KvNode old = start();
 
     assertThat(renewOnADeposedLeader(old, 990).get().isDone()).isTrue();
 
@@ -142,7 +131,7 @@ class LeaseMarginTest {
 
   @Test
   void aLaterRenewalIsNotAcknowledged() {
-    KvNode old = start(FormatLevel.NEWEST);
+    KvNode old = start();
 
     assertThat(renewOnADeposedLeader(old, 1_010).get().isDone()).isFalse();
   }
@@ -151,7 +140,7 @@ class LeaseMarginTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aOneWayPartitionOfTheLeaderEndsNoLease(boolean isDeaf) {
-    KvNode old = start(FormatLevel.NEWEST);
+    KvNode old = start();
     KvNode follower = cluster.otherThan(old);
     cluster.await(renew(follower));
     cluster.pass(TTL - 500);
@@ -168,20 +157,8 @@ class LeaseMarginTest {
   @Test
   void aLongElectionTimeoutDoesNotProlongALease() {
     useElectionTimeoutsOfUpTo10Seconds();
-    KvNode leader = start(FormatLevel.NEWEST);
+    KvNode leader = start();
 
     assertThat(millisUntilItEndsOn(leader)).isBetween(TTL + 290, TTL + 310);
-  }
-
-  /** The margin may cover a renewal that an earlier leader acknowledged late. */
-  @Test
-  void aRaiseToLevel5DoesNotShortenAMargin() {
-    useElectionTimeoutsOfUpTo10Seconds();
-    KvNode leader = start(FormatLevel.LARGE_TXNS);
-
-    raiseTo(FormatLevel.MARGINS);
-    cluster.await(renew(leader));
-
-    assertThat(millisUntilItEndsOn(leader)).isBetween(TTL + 9_900, TTL + 10_000);
   }
 }

@@ -22,10 +22,7 @@ class LogOnDiskTest {
    */
   private static final SnapshotPolicy TWENTY_FILES =
       new SnapshotPolicy(
-          4 * FILE,
-          16 * FILE,
-          32 * FILE,
-          20 * FILE,
+          5 * FILE,
           Long.MAX_VALUE,
           ENTRIES_A_FILE,
           500_000_000,

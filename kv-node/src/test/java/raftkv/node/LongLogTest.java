@@ -124,7 +124,7 @@ final class LongLogTest {
     leader.rejectSnapshots();
     fill(cluster, 800);
     assertThat(leader.status().snapshots().logBytes())
-        .isGreaterThan(SnapshotFixture.SMALL.overloadLogBytes());
+        .isGreaterThan(20 * SnapshotFixture.SMALL.checkpoints().minBytes());
   }
 
   @Test

@@ -6,55 +6,34 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.Requests;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.RaftMessage;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
-import raftkv.state.model.ModelLimits;
-import raftkv.state.model.RaiseLevel;
 
 /** Log entries, idle writes and peer messages stay bounded however many leases there are. */
-@ParameterizedClass
-@MethodSource("levels")
 class ManyLeasesTest {
   private static final int LEASES = 3_000;
   private static final long TTL = 30_000;
   private static final int MAX_ENTRY_BYTES = 25_000;
-  private static final ModelLimits LIMITS = ModelLimits.withHistory(1 << 20);
 
   private final FixedCluster cluster = new FixedCluster(3, 7);
-  private final int level;
 
   /** The sizes of the entries that were replicated, by index. */
   private final Map<Long, Integer> entryBytes = new TreeMap<>();
 
-  /** Leases have no ticks until an upgrade has left level 2. */
-  static IntStream levels() {
-    return IntStream.of(FormatLevel.HISTORY.number(), FormatLevel.NEWEST.number());
-  }
-
-  ManyLeasesTest(int level) {
-    this.level = level;
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).raisesLevel = false;
-    }
-    cluster.startAll();
-    KvNode leader = cluster.awaitLeader();
-    cluster.await(leader.command(CommandCodec.encode(new RaiseLevel(level, LIMITS))));
+  ManyLeasesTest() {
+    KvNode leader = cluster.form();
     ids().forEach(id -> leader.command(CommandCodec.encode(new GrantLease(null, id, TTL))));
     cluster.await("all grants", () -> leases() == LEASES);
     changeLeader();
@@ -68,9 +47,7 @@ class ManyLeasesTest {
     entryBytes.clear();
     cluster.pass(10_000);
 
-    assertThat(entryBytes.values())
-        .hasSizeBetween(4, 5)
-        .allMatch(bytes -> bytes <= (level == 2 ? MAX_ENTRY_BYTES : 16));
+    assertThat(entryBytes.values()).hasSizeBetween(4, 5).allMatch(bytes -> bytes <= 16);
   }
 
   @Tag("long")
@@ -79,7 +56,7 @@ class ManyLeasesTest {
     cluster.pass(TTL - 100);
     assertThat(leases()).isEqualTo(LEASES);
     entryBytes.clear();
-    cluster.pass(FormatLevel.of(level).hasFixedLeaseMargins() ? 2_000 : 1_000);
+    cluster.pass(2_000);
 
     assertThat(leases()).isZero();
     assertThat(entryBytes.values()).allMatch(bytes -> bytes <= MAX_ENTRY_BYTES);
@@ -152,12 +129,8 @@ class ManyLeasesTest {
 
   @Tag("long")
   @Test
-  void theCountdownContinuesAcrossARaiseAndLeaderChanges() {
+  void theCountdownContinuesAcrossLeaderChanges() {
     cluster.pass(7_000);
-    cluster.await(
-        cluster
-            .leaderNow()
-            .command(CommandCodec.encode(new RaiseLevel(FormatLevel.NEWEST.number(), LIMITS))));
     for (int change = 0; change < 5; change++) {
       cluster.pass(4_500);
       changeLeader();

@@ -340,25 +340,6 @@ final class MemberChangeTest extends MemberCluster {
     assertThat(change(node(2), new Add(id(4), address(4), true, false)).changed()).isTrue();
   }
 
-  @Test
-  void aDeadMemberBlocksTheUpgradeUntilABlankNodeTakesItsId() {
-    tuning = config -> config.withUpgradeDelay(0);
-    found(3);
-    node(3).newestLevel = 2;
-    nodes.forEach(KvNode::start);
-    lead(node(1));
-    node(3).kill();
-    pass(1_000);
-
-    String sentence = refused(new Remove(id(3)), Reason.LEVEL_TOO_LOW).sentence();
-
-    assertThat(sentence)
-        .contains("node 3 does not respond", "start a blank, upgraded node under its id");
-    assertThat(list().configuration().changeBlocker()).isEqualTo(sentence);
-    awaitRole(start(create(3)), MemberRole.VOTER);
-    assertThat(change(node(1), new Remove(id(3))).changed()).isTrue();
-  }
-
   /** The leader appends the change, and no other node receives it. */
   private Answer<Outcome<MemberResult>> proposeAndCutOff(MemberRequest.Change change) {
     network.loses =

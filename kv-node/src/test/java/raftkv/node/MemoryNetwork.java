@@ -238,9 +238,8 @@ public final class MemoryNetwork {
         return;
       }
       long underWay = forwards.stream().filter(each -> each.to.equals(to)).count();
-      boolean isWide = FormatLevel.of(target.options.newestLevel()).hasWideForwardWindow();
-      int limit = isWide ? MAX_FORWARDS : MAX_FORWARDS_BELOW_LEVEL_5;
-      Check.that(underWay <= limit, "forwarded writes under way are within the leader's limit");
+      Check.that(
+          underWay <= MAX_FORWARDS, "forwarded writes under way are within the leader's limit");
       time.after(request.remainingNanos(), forward::lost);
       time.after(
           latencyNanos,

@@ -74,8 +74,8 @@ public abstract class MemoryPlatform implements Platform {
   RequestLayer.Limits requestLimits = RequestLayer.Limits.of(1 << 30, 32 << 20);
   UnaryOperator<NodeConfig> tuning = UnaryOperator.identity();
 
-  /** False if the test raises the level itself. */
-  boolean raisesLevel = true;
+  /** Lowered to the newest level, as in an old program. A higher newest level is a future one. */
+  int servedLevel = FormatLevel.SERVED.number();
 
   Consumer<KvStateMachine> onNewMachine = created -> {};
 
@@ -122,7 +122,8 @@ public abstract class MemoryPlatform implements Platform {
   @Override
   public KvStateMachine newMachine() {
     KvStateMachine created =
-        new KvStateMachine(raisesLevel ? newestLevel : 1, historyBytes, historyFloorBytes);
+        new KvStateMachine(
+            Math.min(servedLevel, newestLevel), newestLevel, historyBytes, historyFloorBytes);
     onNewMachine.accept(created);
     return created;
   }

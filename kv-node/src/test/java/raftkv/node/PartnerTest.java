@@ -19,7 +19,6 @@ import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.Transport;
 import raftkv.ports.Written;
@@ -44,16 +43,11 @@ class PartnerTest {
   private KvNode partner;
   private KvNode third;
 
-  private void start(FormatLevel level) {
-    for (int id = 1; id <= 3; id++) {
-      cluster.node(id).newestLevel = level.number();
-    }
+  private void start() {
     cluster.segmentsOf(1 << 20);
-    cluster.startAll();
-    leader = cluster.awaitLeader();
+    leader = cluster.form();
     partner = cluster.otherThan(leader);
     third = cluster.otherThan(leader, partner);
-    cluster.until(() -> third.machine.level() == level.number());
     cluster.pass(100);
   }
 
@@ -78,7 +72,7 @@ class PartnerTest {
 
   @Test
   void aReadOnTheLeaderWaitsForWhatAFollowerHasAcknowledged() {
-    start(FormatLevel.NEWEST);
+    start();
     hideCommits();
     write(partner, "k=new");
     ReadOf read = leader.read("k");
@@ -95,7 +89,7 @@ class PartnerTest {
 
   @Test
   void readsSurviveAFollowerThatFailsBesideADiskThatIsKnownToHang() {
-    start(FormatLevel.NEWEST);
+    start();
     third.hang(Job.DISK);
     write(leader, "k=old");
     cluster.pass(1_500);
@@ -111,7 +105,7 @@ class PartnerTest {
 
   @Test
   void aReadOnAFollowerDoesNotWaitForTheFsyncOfAnOfferedEntry() {
-    start(FormatLevel.NEWEST);
+    start();
     partner.forceNanos = 30 * MILLI;
     third.forceNanos = 30 * MILLI;
     for (int i = 0; i < 5; i++) {
@@ -128,7 +122,7 @@ class PartnerTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aStaleReadOfARevisionThatOnlyAFollowerHasCommittedIsServed(boolean onWorker) {
-    start(FormatLevel.NEWEST);
+    start();
     hideCommits();
     write(partner, "k=new");
     long revision = partner.machine.revision();
@@ -144,7 +138,7 @@ class PartnerTest {
 
   @Test
   void aStaleReadIsNotDeniedForARightThatOnlyAFollowerHasCommitted() {
-    start(FormatLevel.NEWEST);
+    start();
     Bytes secret = ValueCluster.key("k".repeat(AuthChange.TOKEN_SECRET_BYTES));
     cluster.await(leader.submit(new AuthCommand(new AuthChange.AddUser("root", secret))));
     cluster.await(leader.submit(new AuthCommand(new AuthChange.GrantRole("root", "root"))));
@@ -180,7 +174,6 @@ class PartnerTest {
         .service()
         .scan(
             new ReadRequest(new ReadRequest.Stale(0, 0), cluster.deadline()),
-            FormatLevel.HISTORY,
             permit,
             responder,
             leader.machine::revision,
@@ -194,22 +187,9 @@ class PartnerTest {
     return answer;
   }
 
-  /** A member could still be rolled back to a release that acknowledges too little. */
-  @Test
-  void belowLevel6OnlyTheLeaderCommits() {
-    start(FormatLevel.MARGINS);
-    hideCommits();
-
-    Answer<Outcome<Written>> write = partner.write("k=new");
-    cluster.pass(1_000);
-
-    assertThat(write.isThere()).isFalse();
-    assertThat(cluster.await(leader.read("k"))).matches(Outcome::isDone);
-  }
-
   @Test
   void aLeaseOutlivesTheWaitOfItsRenewalAndThenExpires() {
-    start(FormatLevel.NEWEST);
+    start();
     cluster.await(leader.submit(new GrantLease(null, LEASE, 2_000)));
     hideCommits();
     write(partner, "k=v");
@@ -250,7 +230,7 @@ class PartnerTest {
   }
 
   private void fillAndDeleteThroughThePartner() {
-    start(FormatLevel.NEWEST);
+    start();
     cluster.await(leader.submit(new SetLimits(OnlineLimits.of(Map.of(Limit.DATA_BYTES, 5_000L)))));
     write(leader, "large=" + "v".repeat(6_000));
     assertThat(cluster.await(leader.write("k=v")).refusal()).isEqualTo(Refusal.quotaExceeded());
@@ -261,7 +241,7 @@ class PartnerTest {
   /** The last read that completed began 2 to 2.5 s ago, although a heartbeat waits in a buffer. */
   @Test
   void aPauseAddsToTheAgeOfAState() {
-    start(FormatLevel.NEWEST);
+    start();
     hideCommits();
     write(partner, "k=new");
     cluster.pass(1_000);
@@ -282,7 +262,7 @@ class PartnerTest {
   @Tag("long")
   @Test
   void aWriteKeepsItsSlotUntilTheLeaderHasReplied() {
-    start(FormatLevel.NEWEST);
+    start();
     hideCommits();
     List<Answer<Outcome<Written>>> writes = new ArrayList<>();
     Stream.generate(() -> partner.write("k=v"))

@@ -11,15 +11,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
-import raftkv.ports.Written;
-import raftkv.raft.Envelope;
 import raftkv.raft.RaftMessage;
 import raftkv.service.Callbacks;
 import raftkv.service.Draft;
@@ -77,19 +73,10 @@ class RoundTripTest {
 
   private record Cost(double roundTrips, long fsyncs) {}
 
-  private void start(FormatLevel level) {
-    start(level, 3);
-  }
-
-  private void start(FormatLevel level, int voters) {
-    for (int id = 1; id <= voters; id++) {
-      cluster.node(id).newestLevel = level.number();
-    }
+  private void start() {
     cluster.segmentsOf(1 << 20);
-    cluster.startAll();
-    leader = cluster.awaitLeader();
+    leader = cluster.form();
     follower = cluster.otherThan(leader);
-    cluster.until(() -> follower.machine.level() == level.number());
     cluster.network.latencyNanos = ONE_WAY_NANOS;
     cluster.running().forEach(node -> node.forceNanos = FSYNC_NANOS);
     for (long lease : new long[] {HOLDER, WAITER}) {
@@ -118,7 +105,7 @@ class RoundTripTest {
       Kind kind, double onLeader, double onFollowerOf3, double onFollowerOf5, long fsyncs) {
     for (int voters : new int[] {3, 5}) {
       cluster = new FixedCluster(voters, 1);
-      start(FormatLevel.NEWEST, voters);
+      start();
       double onFollower = voters == 3 ? onFollowerOf3 : onFollowerOf5;
       // The repetitions meet the heartbeats at different moments.
       for (int i = 0; i < 3; i++) {
@@ -182,31 +169,9 @@ class RoundTripTest {
     return time(() -> write(leader, unlock, Acknowledge.COMMITTED, () -> {}), granted);
   }
 
-  /** Its leader may be of a release that sends the commit index only with a round. */
-  @Test
-  void belowLevel5AFollowerAsksForTheCommitIndex() {
-    start(FormatLevel.LARGE_TXNS);
-    cluster.network.loses = (from, message) -> isAnnouncement(message);
-    cluster.network.alters = RoundTripTest::withoutIdentity;
-    cluster.network.latencyNanos = MILLI;
-    for (int i = 0; i < 5; i++) {
-      assertThat(cost(Kind.ETCD_WRITE, follower, "k" + i).roundTrips()).isLessThanOrEqualTo(0.5);
-    }
-  }
-
-  private static PeerMessage withoutIdentity(PeerMessage message) {
-    if (message instanceof PeerMessage.Core core
-        && core.envelope().message() instanceof RaftMessage.ReadIndex read) {
-      Envelope sent = core.envelope();
-      RaftMessage bare = new RaftMessage.ReadIndex(read.question(), null);
-      return new PeerMessage.Core(new Envelope(sent.from(), sent.to(), sent.term(), bare));
-    }
-    return message;
-  }
-
   @Test
   void aReadDoesNotWaitForTheAnnouncementInAStreamOfWrites() {
-    start(FormatLevel.NEWEST);
+    start();
     cluster.network.latencyNanos = MILLI / 10;
     cluster.pass(100);
     for (int i = 0; i < 3; i++) {
@@ -221,7 +186,7 @@ class RoundTripTest {
 
   @Test
   void aStreamOfWritesNeedsNoAnnouncementsButItsLastOne() {
-    start(FormatLevel.NEWEST);
+    start();
     cluster.network.latencyNanos = MILLI / 10;
     cluster.pass(100);
     List<PeerMessage> sent = new ArrayList<>();
@@ -246,7 +211,7 @@ class RoundTripTest {
   /** 6,000 writes a second, each in a turn of its own, for longer than they take. */
   @Test
   void noWriteWaitsForAWindowAtRoundTripsOf150Ms() {
-    start(FormatLevel.NEWEST);
+    start();
     cluster.network.latencyNanos = 75 * MILLI;
     cluster.pass(500);
     List<Long> latencies = new ArrayList<>();
@@ -262,17 +227,6 @@ class RoundTripTest {
     cluster.until(() -> latencies.size() == 2_000);
 
     assertThat(latencies).allMatch(nanos -> nanos <= 150 * MILLI + 3 * FSYNC_NANOS);
-  }
-
-  /** The network checks that the follower keeps the limit of its leader's release. */
-  @Test
-  void belowLevel5AFollowerKeepsTheOldWindow() {
-    start(FormatLevel.LARGE_TXNS);
-    List<Answer<Outcome<Written>>> answers = new ArrayList<>();
-    for (int i = 0; i < 300; i++) {
-      answers.add(follower.write("k=" + i));
-    }
-    assertThat(answers).map(cluster::await).allMatch(Outcome::isDone);
   }
 
   private Cost run(Consumer<Runnable> request) {
@@ -305,7 +259,7 @@ class RoundTripTest {
 
   private void read(KvService service, ReadRequest.Consistency consistency, Runnable done) {
     ReadRequest request = new ReadRequest(consistency, cluster.deadline());
-    service.read(request, FormatLevel.BASIC, Permit.PUBLIC, responder(done), machine -> true);
+    service.read(request, Permit.PUBLIC, responder(done), machine -> true);
   }
 
   private void renew(KvNode node, long lease, Runnable done) {

@@ -36,6 +36,11 @@ abstract class SmallDisks {
 
   /** Starts one node for each disk size, in files. */
   void start(int... disks) {
+    create(disks);
+    cluster.form();
+  }
+
+  void create(int... disks) {
     cluster = new FixedCluster(disks.length, 5);
     cluster.network.pieceBytes = FILE;
     // Scaled values are small answers, so this stands for the budgets of both kinds.
@@ -47,15 +52,11 @@ abstract class SmallDisks {
       cluster.node(i + 1).disk.capacity((long) disks[i] * FILE);
     }
     node = cluster.node(1);
-    cluster.form();
   }
 
   private static SnapshotPolicy scaled(SnapshotPolicy policy) {
     return new SnapshotPolicy(
-        policy.minLogBytes(),
-        policy.maxLogBytes(),
-        policy.overloadLogBytes(),
-        32 * FILE,
+        8 * FILE,
         policy.heapBytes(),
         16,
         policy.confirmNanos(),

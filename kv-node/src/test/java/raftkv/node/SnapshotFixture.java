@@ -13,9 +13,6 @@ import raftkv.state.KvStateMachine;
 final class SnapshotFixture {
   static final SnapshotPolicy SMALL =
       new SnapshotPolicy(
-          1_000,
-          2_000,
-          20_000,
           1 << 30,
           Long.MAX_VALUE,
           8,

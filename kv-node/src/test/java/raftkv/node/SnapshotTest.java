@@ -2,7 +2,6 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import raftkv.boot.Platform.Job;
 import raftkv.errors.Outcome;
@@ -10,7 +9,6 @@ import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.WriteRequest.Routing;
-import raftkv.node.turn.LegacySchedule;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.SnapshotFile;
@@ -41,29 +39,11 @@ class SnapshotTest {
 
   @Test
   void membersTakeTurnsAndTheLeaderIsLast() {
-    SnapshotPolicy policy =
-        new SnapshotPolicy(
-            800,
-            4_000,
-            9_000,
-            1 << 30,
-            Long.MAX_VALUE,
-            1,
-            1,
-            1,
-            new SnapshotPolicy.Checkpoints(800, 2));
 
-    assertThat(new LegacySchedule(policy, 0, 0, 0).dueBytes()).isEqualTo(800);
-    assertThat(new LegacySchedule(policy, 0, 2, 0).dueBytes()).isEqualTo(1_000);
-    assertThat(new LegacySchedule(policy, 4_000, 0, 0).dueBytes()).isEqualTo(2_000);
-    assertThat(new LegacySchedule(policy, 1 << 20, 1, 0).dueBytes()).isEqualTo(4_500);
     FixedCluster cluster =
         SnapshotFixture.formed(
             202,
             new SnapshotPolicy(
-                1_600,
-                1_600,
-                9_000,
                 1 << 30,
                 Long.MAX_VALUE,
                 1,
@@ -220,40 +200,6 @@ class SnapshotTest {
     assertThat(leader.status().condition().text()).isEmpty();
 
     assertThat(cluster.await(leader.write("k=after"))).matches(Outcome::isDone);
-  }
-
-  /**
-   * Until an upgrade reaches level 3, the log must fit into the heap. The leader of seven members
-   * is the last to write a snapshot. Its snapshot must be due before writes are refused, because
-   * otherwise both would wait for each other.
-   */
-  @Tag("long")
-  @Test
-  void theLastMemberWritesItsSnapshotBeforeWritesAreRefused() {
-    FixedCluster cluster = new FixedCluster(7, 220).supportingLevel(2);
-    SnapshotPolicy policy =
-        new SnapshotPolicy(
-            1_000,
-            1_000,
-            2_000,
-            1 << 30,
-            Long.MAX_VALUE,
-            1_000_000,
-            500_000_000,
-            100_000_000,
-            new SnapshotPolicy.Checkpoints(1_000, 2));
-    cluster.tuning = config -> config.withSnapshots(policy);
-    cluster.startAll();
-    cluster.awaitLeader();
-    KvNode leader = cluster.leaderNow();
-    int applied = 0;
-    for (int i = 0; i < 200; i++) {
-      Outcome<Written> outcome = cluster.await(leader.write("k=" + "x".repeat(95)));
-      applied += outcome.isDone() ? 1 : 0;
-      cluster.pass(10);
-    }
-
-    assertThat(applied).isGreaterThan(100);
   }
 
   @Test

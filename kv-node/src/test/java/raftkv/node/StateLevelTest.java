@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Collections;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.contract.WriteRequest.Routing;
@@ -17,7 +15,7 @@ import raftkv.raft.RaftMessage;
 
 /**
  * Nodes are replaced one at a time by a program that knows level 2 of the state (safety rules 5.7
- * to 5.9).
+ * to 5.9). Levels 1 and 2 stand for the served level and a future one.
  */
 class StateLevelTest {
   private static final String RAISE = "level=2";
@@ -116,89 +114,6 @@ class StateLevelTest {
     cluster.pass(10_000);
 
     awaitLevel(cluster, 2);
-  }
-
-  /** Such as a new cluster whose first leader did not last. */
-  @Test
-  void clusterWithoutDataNeedNotWait() {
-    FixedCluster cluster = formed(307, 60_000);
-    replaceAll(cluster);
-
-    cluster.pass(1_000);
-
-    assertThat(cluster.leaderNow().machine.level()).isEqualTo(2);
-  }
-
-  @Test
-  void newClusterNeedNotWait() {
-    FixedCluster cluster = new FixedCluster(3, 304).supportingLevel(2);
-    cluster.startAll();
-    cluster.awaitLeader();
-
-    awaitLevel(cluster, 2);
-  }
-
-  /** Clients that were started together with the nodes write at the first opportunity. */
-  @ParameterizedTest
-  @ValueSource(longs = {313, 314, 315})
-  void earlyWritesDoNotDelayANewCluster(long seed) {
-    FixedCluster cluster = new FixedCluster(3, seed).supportingLevel(2);
-    cluster.tuning = config -> config.withUpgradeDelay(60_000 * VirtualTime.MILLI);
-    cluster.startAll();
-
-    for (int millis = 0; millis < 600; millis += 5) {
-      cluster.running().forEach(node -> node.write("a=1"));
-      cluster.pass(5);
-    }
-
-    awaitLevel(cluster, 2);
-    assertThat(cluster.leaderNow().commandsAndRaises()).contains("a=1");
-  }
-
-  @Test
-  void firstCommandOfANewClusterMayNeedTheNewestLevel() {
-    FixedCluster cluster = new FixedCluster(3, 311).supportingLevel(2);
-    cluster.startAll();
-    KvNode leader = cluster.awaitLeader();
-
-    Answer<Outcome<Written>> write = leader.write("new x=1");
-
-    assertThat(leader.machine.level()).isEqualTo(1);
-    assertThat(cluster.await(write)).matches(Outcome::isDone);
-  }
-
-  /** Reads that need the level wait for as long as their node expects it. */
-  @Test
-  void everyNodeOfANewClusterExpectsTheLevelUntilItHasIt() {
-    FixedCluster cluster = new FixedCluster(3, 316).supportingLevel(2);
-    cluster.startAll();
-    cluster.awaitLeader();
-
-    cluster.await(
-        "level 2 everywhere",
-        () -> {
-          assertThat(cluster.running())
-              .allMatch(node -> node.machine.level() == 2 || expectsLevel(node));
-          return cluster.running().stream().noneMatch(StateLevelTest::expectsLevel);
-        });
-  }
-
-  private static boolean expectsLevel(KvNode node) {
-    return node.requests().header().levelRises();
-  }
-
-  @Test
-  void newClusterWithAnOlderProgramStaysAtItsLevel() {
-    FixedCluster cluster = new FixedCluster(3, 305).supportingLevel(1);
-    cluster.node(1).newestLevel = 2;
-    cluster.node(2).newestLevel = 2;
-    cluster.startAll();
-    cluster.awaitLeader();
-
-    cluster.pass(6_000);
-
-    cluster.running().forEach(node -> assertThat(node.machine.level()).isEqualTo(1));
-    assertThat(cluster.running()).noneMatch(StateLevelTest::expectsLevel);
   }
 
   @Test

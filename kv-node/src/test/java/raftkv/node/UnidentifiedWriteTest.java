@@ -94,23 +94,6 @@ class UnidentifiedWriteTest {
     assertAppliedOnce(answer);
   }
 
-  /** The leader may run a version that would propose both copies. */
-  @Test
-  void nothingIsResentAtLevelTwo() {
-    FixedCluster old = new FixedCluster(3, 102).supportingLevel(2);
-    old.startAll();
-    KvNode sender = old.otherThan(old.awaitLeader());
-    old.await("level 2", () -> sender.machine.level() == 2);
-    old.network.failsForwards = LINK_LOST;
-    Answer<Outcome<Written>> answer = write(sender, PUT);
-    old.pass(1);
-
-    old.network.failsForwards = null;
-
-    assertThat(old.await(answer))
-        .isEqualTo(Outcome.refused(Refusal.unknown(Refusal.Cause.DEADLINE, false)));
-  }
-
   private void assertAppliedOnce(Answer<Outcome<Written>> answer) {
     assertThat(cluster.await(answer)).matches(Outcome::isDone);
     cluster.pass(500);

@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.service.Callbacks;
 import raftkv.service.Draft;
@@ -97,7 +96,6 @@ final class ValueCacheTest extends ValueCluster {
         .service()
         .fetch(
             new ReadRequest(new ReadRequest.Linearizable(), deadline()),
-            FormatLevel.HISTORY,
             Permit.PUBLIC,
             new Callbacks<Boolean>(
                 isRight, refusal -> isRight.accept(false), failure -> isRight.accept(false)),

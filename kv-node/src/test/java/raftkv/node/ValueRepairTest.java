@@ -260,12 +260,14 @@ class ValueRepairTest extends ValueCluster {
 
   @Test
   void migrationResumesAfterCrashBeforeItsCheckpoint() {
-    third.newestLevel = 2;
+    nodes.forEach(node -> node.newestLevel = 2);
     start("a");
     second.checkpoint();
     second.snapshotNanos = 60_000 * MILLI;
-    third.newestLevel = FormatLevel.NEWEST.number();
-    third.restart();
+    nodes.forEach(KvNode::kill);
+    nodes.forEach(node -> node.newestLevel = FormatLevel.NEWEST.number());
+    nodes.forEach(KvNode::start);
+    until(() -> nodes.stream().allMatch(KvNode::isAtNewestLevel));
     until(() -> leader.stores(leader.handle("a")));
     assertThat(second.handle("a").location()).isEqualTo(ValueLocation.NONE);
 

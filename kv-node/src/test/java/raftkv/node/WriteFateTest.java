@@ -17,6 +17,7 @@ import raftkv.ports.Transport;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.RaftMessage;
+import raftkv.state.lease.Lease;
 import raftkv.state.model.CommandCodec;
 
 /** The outcomes of writes in a cluster: one test for each sentence of safety rules 3.1 to 3.4. */
@@ -173,13 +174,15 @@ class WriteFateTest {
     assertThat(cluster.leaderNow().commands()).hasSize(400).doesNotHaveDuplicates();
   }
 
-  /** Safety rule 3.3: until an upgrade has left level 1, no log tells of a write without an id. */
+  /** Safety rule 3.3. A fenced follower cannot learn the outcome from its own state. */
   @Test
   void forwardedWriteWithoutIdIsUnknownWhenTheLeaderDies() {
-    FixedCluster cluster = new FixedCluster(3, 29).supportingLevel(1);
-    cluster.startAll();
-    KvNode old = cluster.awaitLeader();
+    FixedCluster cluster = FixedCluster.formed(3, 29);
+    KvNode old = cluster.leaderNow();
     KvNode follower = cluster.otherThan(old);
+    cluster.network.losesOffers = true;
+    follower.machine.leases().add(Lease.granted(7, 60_000, 1, false));
+    cluster.await("the fence", () -> follower.status().fence() != null);
     old.hang(Job.DISK);
     Answer<Outcome<Written>> answer = follower.write("x=1", false, Routing.ANY, 5_000);
     cluster.time.pass(400_000);

@@ -29,10 +29,8 @@ import raftkv.state.model.ForgetClientIds;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvCommand;
-import raftkv.state.model.KvLimits;
 import raftkv.state.model.KvValue;
 import raftkv.state.model.Limit;
-import raftkv.state.model.ModelLimits;
 import raftkv.state.model.OnlineLimits;
 import raftkv.state.model.Principal;
 import raftkv.state.model.Put;
@@ -231,17 +229,11 @@ class PermissionTest extends AuthFixture {
   }
 
   @Test
-  void aCallerSurvivesTheForwardersMarkAndNeedsLevelThree() {
+  void aCallerSurvivesTheForwardersMark() {
     Put put = put(TestLog.simple("c", 1), "k");
     Bytes marked =
         CommandCodec.marked(CommandCodec.encode(put, ALICE), new StateMachine.Mark(4, 2));
     assertThat(CommandCodec.callerOf(marked)).isEqualTo(ALICE);
     assertThat(CommandCodec.decode(marked)).isEqualTo(put);
-
-    KvStateMachine older =
-        TestLog.with(KvLimits.DEFAULTS).raised(2, ModelLimits.withHistory(1_000)).machine;
-    Bytes addRole = CommandCodec.encode(new AuthCommand(new AuthChange.AddRole("r")));
-    assertThat(older.examine(marked).level()).isEqualTo(3);
-    assertThat(older.examine(addRole).level()).isEqualTo(3);
   }
 }

@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Check;
 import raftkv.service.Callbacks;
 import raftkv.service.auth.Authenticator;
@@ -130,7 +129,6 @@ final class AccessGuard implements GuardedMethods.Guard {
           .service()
           .whenReadable(
               new ReadRequest(consistency, Call.answerBy(node.requests().nowNanos())),
-              FormatLevel.BASIC,
               new Callbacks<>(
                   credentials,
                   none -> {},

@@ -19,11 +19,9 @@ import raftkv.raft.NodeId;
  *
  * <p>The versions of the protocol are the levels of the replicated state. The oldest one in a Hello
  * is the level of the sender's data, the newest one is what its program knows. A peer must know the
- * level of this node's data, and at least {@link #OLDEST_PEER_LEVEL}.
+ * level of this node's data, and at least {@link FormatLevel#SERVED}.
  */
 final class Handshake {
-  /** The newest level of release 1.7.0, the oldest from which a rolling upgrade works. */
-  static final int OLDEST_PEER_LEVEL = 8;
 
   private static final long MILLISECOND = 1_000_000;
 
@@ -176,7 +174,7 @@ final class Handshake {
 
   /** Why one of the two programs is too old for the other, or for its data; null if neither is. */
   @Nullable String levelRefusal(Hello hello) {
-    if (hello.getMaxProtocol() < OLDEST_PEER_LEVEL) {
+    if (hello.getMaxProtocol() < FormatLevel.SERVED.number()) {
       return ("node %d runs a release before 1.7.0, which cannot run beside node %s: stop all"
               + " nodes, then upgrade them all; see upgrade.md#older-releases")
           .formatted(hello.getSender(), settings.self());

@@ -48,14 +48,6 @@ public final class EmbeddedNode {
       long memoryBytes,
       LongSupplier wallMillis) {}
 
-  /**
-   * The state of a node.
-   *
-   * @param hasNewestLevel whether the cluster has switched to the newest format, as a new one does
-   *     soon after its first election
-   */
-  public record State(NodeStatus status, boolean hasNewestLevel) {}
-
   private EmbeddedNode(Server server) {
     this.server = server;
   }
@@ -88,8 +80,6 @@ public final class EmbeddedNode {
     options.electionTimeoutMinMs = 2000;
     options.electionTimeoutMaxMs = 3500;
     options.heartbeatMs = 100;
-    // A directory that an earlier release has left is upgraded before the cluster counts as ready.
-    options.upgradeDelaySeconds = 0;
     if (!settings.options().isEmpty()) {
       override(options, settings.options());
     }
@@ -114,15 +104,11 @@ public final class EmbeddedNode {
     }
   }
 
-  /** Asks for the node's state. A node that has stopped or failed never responds. */
-  public CompletableFuture<State> state() {
-    CompletableFuture<State> state = new CompletableFuture<>();
-    requests()
-        .status(
-            status ->
-                state.complete(
-                    new State(status, server.machine().level() == server.machine().newestLevel())));
-    return state;
+  /** Asks for the node's status. A node that has stopped or failed never responds. */
+  public CompletableFuture<NodeStatus> status() {
+    CompletableFuture<NodeStatus> status = new CompletableFuture<>();
+    requests().status(status::complete);
+    return status;
   }
 
   /** For the tests that look for leaks. */

@@ -8,7 +8,6 @@ import raftkv.node.contract.AppliedEntries;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EntryCodec;
-import raftkv.ports.StateMachine;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.ClusterId;
@@ -45,8 +44,7 @@ final class AppliedLog {
   }
 
   Outcome<Written> write(WriteRequest request) {
-    StateMachine.Examined command = machine.examine(request.command());
-    Refusal refusal = command.level() > machine.level() ? Refusal.levelTooLow() : command.refusal();
+    Refusal refusal = machine.examine(request.command()).refusal();
     return refusal == null
         ? Outcome.of(apply(EntryKind.COMMAND, request.command()))
         : Outcome.refused(refusal);

@@ -71,7 +71,7 @@ class KvServiceTest {
     }
 
     Client scan(KvService.Scan<String, Long> scan) {
-      service.scan(READ, FormatLevel.HISTORY, Permit.PUBLIC, this, () -> "header", scan);
+      service.scan(READ, Permit.PUBLIC, this, () -> "header", scan);
       return this;
     }
 
@@ -86,7 +86,6 @@ class KvServiceTest {
       RangeQuery query = RangeQuery.all(KeyRange.only(bytes(key)));
       service.fetch(
           READ,
-          FormatLevel.HISTORY,
           Permit.PUBLIC,
           this,
           () -> "header",

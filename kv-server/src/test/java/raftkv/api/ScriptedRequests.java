@@ -71,7 +71,6 @@ final class ScriptedRequests implements Requests {
   long nowNanos = NOW;
   long configurationIndex;
   String leaderAddress = "";
-  boolean levelRises;
 
   int writes;
   int reads;
@@ -226,14 +225,7 @@ final class ScriptedRequests implements Requests {
       throw new IllegalStateException("a fault for this test");
     }
     return new NodeHeader(
-        new ClusterId(1, 2),
-        new NodeId(2),
-        5,
-        812,
-        leader,
-        configurationIndex,
-        leaderAddress,
-        levelRises);
+        new ClusterId(1, 2), new NodeId(2), 5, 812, leader, configurationIndex, leaderAddress);
   }
 
   @Override

@@ -203,14 +203,8 @@ final class ServiceFixture implements AutoCloseable {
 
   /** The same with other limits. */
   ServiceFixture atNewestLevel(ModelLimits limits) {
-    atLevel1();
-    requests.log.apply(new RaiseLevel(FormatLevel.NEWEST.number(), limits));
-    return this;
-  }
-
-  /** From now on writes are applied to the state machine, which is still at level 1. */
-  ServiceFixture atLevel1() {
     requests.log = new AppliedLog(machine);
+    requests.log.apply(new RaiseLevel(FormatLevel.NEWEST.number(), limits));
     return this;
   }
 

@@ -20,12 +20,11 @@ import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.SetLimitsRequest;
 import raftkv.state.model.Limit;
 import raftkv.state.model.OnlineLimits;
-import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.SetLimits;
 
 /** The online limit on the operations of a transaction, through the APIs. */
 class TxnLimitTest {
-  private final ServiceFixture service = new ServiceFixture().atLevel1();
+  private final ServiceFixture service = new ServiceFixture().atNewestLevel();
 
   @AfterEach
   void close() {
@@ -33,14 +32,7 @@ class TxnLimitTest {
   }
 
   @Test
-  void theLimitIsRefusedAtLevelThreeAndAppliesAtLevelFour() {
-    raise(3);
-    ServiceFixture.Seen refused = failure(() -> setLimit(200));
-    assertThat(refused.reason()).isEqualTo("LEVEL_TOO_LOW");
-    assertThat(refused.value("outcome")).isEqualTo("NOT_APPLIED");
-    assertThat(service.requests.written).as("an older leader is not asked").isNull();
-
-    raise(4);
+  void theLimitAppliesWithinItsRange() {
     assertThat(failure(() -> setLimit(65_537)).reason()).isEqualTo("LIMIT_INVALID");
     assertThat(failure(() -> setLimit(127)).reason()).isEqualTo("LIMIT_INVALID");
     setLimit(200);
@@ -52,7 +44,6 @@ class TxnLimitTest {
 
   @Test
   void aNodeThatHasNotYetAppliedTheLimitDoesNotRefuse() {
-    raise(4);
     ArrayDeque<Runnable> held = new ArrayDeque<>();
     service.requests.held = held;
     RequestOp get =
@@ -79,7 +70,6 @@ class TxnLimitTest {
   @Tag("long")
   void theLargestEtcdTransactionOfPutsSucceeds() {
     int most = (int) Limit.TXN_OPERATIONS.max();
-    raise(4);
     setLimit(most);
     TxnRequest.Builder request = TxnRequest.newBuilder();
     for (int i = 0; i < most; i++) {
@@ -90,10 +80,6 @@ class TxnLimitTest {
 
     assertThat(response.getResponsesCount()).isEqualTo(most);
     assertThat(service.machine.keyCount()).isEqualTo(most);
-  }
-
-  private void raise(int level) {
-    service.requests.log.apply(RaiseLevel.withDefaults(level, 1 << 20));
   }
 
   private void setLimit(long operations) {

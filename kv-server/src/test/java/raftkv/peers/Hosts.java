@@ -13,6 +13,7 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
 import raftkv.net.NettyLoop;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.ClusterId;
 import raftkv.raft.Incarnation;
@@ -139,7 +140,7 @@ final class Hosts {
           founders,
           ++runs,
           "test",
-          Handshake.OLDEST_PEER_LEVEL,
+          FormatLevel.SERVED.number(),
           TestLink.HEAP_BYTES,
           2,
           3,

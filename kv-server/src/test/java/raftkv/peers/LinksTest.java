@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.net.TestPorts;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.ports.StateHash;
 import raftkv.proto.raft.v1.AppendEntries;
@@ -313,7 +314,7 @@ class LinksTest {
                 .addMembers(1)
                 .addMembers(2)
                 .setMinProtocol(1)
-                .setMaxProtocol(Handshake.OLDEST_PEER_LEVEL)
+                .setMaxProtocol(FormatLevel.SERVED.number())
                 .setRun(99)
                 .setLinkNumber(linkNumber))
         .build();

@@ -5,6 +5,7 @@ import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import raftkv.ports.FormatLevel;
 import raftkv.proto.raft.v1.DigestWanted;
 import raftkv.proto.raft.v1.ExchangeRequest;
 import raftkv.proto.raft.v1.ExchangeResponse;
@@ -26,7 +27,7 @@ final class RawStream implements AutoCloseable, StreamObserver<ExchangeResponse>
             .setSender(sender)
             .setReceiver(1)
             .setMinProtocol(3)
-            .setMaxProtocol(Handshake.OLDEST_PEER_LEVEL)
+            .setMaxProtocol(FormatLevel.SERVED.number())
             .setRun(-sender)
             .setIncarnation(WireBytes.ofIncarnation(incarnation));
     requests.onNext(ExchangeRequest.newBuilder().setHello(hello).build());

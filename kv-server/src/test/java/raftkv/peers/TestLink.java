@@ -23,6 +23,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.net.NettyLoop;
 import raftkv.net.inbound.AbortableCalls;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.LogPage;
 import raftkv.ports.LogQuestion;
 import raftkv.ports.PeerMessage;
@@ -116,7 +117,7 @@ final class TestLink implements AutoCloseable, Transport.Receiver {
 
   static PeerSettings settings(
       int self, long run, Map<Integer, Integer> peerPorts, PeerSettings.Limits limits) {
-    return settings(self, run, peerPorts, limits, Handshake.OLDEST_PEER_LEVEL);
+    return settings(self, run, peerPorts, limits, FormatLevel.SERVED.number());
   }
 
   /** The settings of a program that knows the levels of the state up to that one. */

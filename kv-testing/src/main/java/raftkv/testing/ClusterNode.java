@@ -8,6 +8,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeFailure;
+import raftkv.node.contract.NodeStatus;
 import raftkv.server.EmbeddedNode;
 
 /**
@@ -63,9 +64,9 @@ final class ClusterNode {
   }
 
   /** Returns null if the node does not respond in time. */
-  EmbeddedNode.@Nullable State state() throws InterruptedException {
+  @Nullable NodeStatus status() throws InterruptedException {
     try {
-      return embedded().state().get(STATE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+      return embedded().status().get(STATE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException silent) {
       return null;
     }

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
+import raftkv.node.contract.NodeStatus;
 import raftkv.raft.NodeView;
 import raftkv.server.EmbeddedNode;
 
@@ -339,11 +340,10 @@ public final class KvCluster implements AutoCloseable {
   }
 
   /** A deposed leader may not know it yet, so only the highest term counts. */
-  private static @Nullable Integer leaderAmong(Map<Integer, EmbeddedNode.State> states) {
-    long term =
-        states.values().stream().mapToLong(state -> state.status().raft().term()).max().orElse(0);
-    for (Map.Entry<Integer, EmbeddedNode.State> entry : states.entrySet()) {
-      NodeView raft = entry.getValue().status().raft();
+  private static @Nullable Integer leaderAmong(Map<Integer, NodeStatus> states) {
+    long term = states.values().stream().mapToLong(state -> state.raft().term()).max().orElse(0);
+    for (Map.Entry<Integer, NodeStatus> entry : states.entrySet()) {
+      NodeView raft = entry.getValue().raft();
       if (raft.role() == NodeView.RoleName.LEADER && raft.term() == term) {
         return entry.getKey();
       }
@@ -359,15 +359,12 @@ public final class KvCluster implements AutoCloseable {
             states.values().stream().allMatch(KvCluster::isReady) ? leaderAmong(states) : null);
   }
 
-  private static boolean isReady(EmbeddedNode.State state) {
-    return state.status().isReady()
-        && state.status().condition().isServing()
-        && state.hasNewestLevel();
+  private static boolean isReady(NodeStatus state) {
+    return state.isReady() && state.condition().isServing();
   }
 
   /** Polls the states of all running nodes until the function finds a node's id in them. */
-  private int await(
-      String problem, Function<Map<Integer, EmbeddedNode.State>, @Nullable Integer> find) {
+  private int await(String problem, Function<Map<Integer, NodeStatus>, @Nullable Integer> find) {
     long deadline = System.nanoTime() + settings.timeout.toNanos();
     try {
       while (true) {
@@ -377,7 +374,7 @@ public final class KvCluster implements AutoCloseable {
         if (running.isEmpty()) {
           throw new IllegalStateException("no node is running");
         }
-        Map<Integer, EmbeddedNode.State> states = states(running);
+        Map<Integer, NodeStatus> states = states(running);
         Integer found = states.size() == running.size() ? find.apply(states) : null;
         if (found != null) {
           return found;
@@ -394,11 +391,11 @@ public final class KvCluster implements AutoCloseable {
     }
   }
 
-  private static Map<Integer, EmbeddedNode.State> states(Map<Integer, ClusterNode> running)
+  private static Map<Integer, NodeStatus> states(Map<Integer, ClusterNode> running)
       throws InterruptedException {
-    Map<Integer, EmbeddedNode.State> states = new TreeMap<>();
+    Map<Integer, NodeStatus> states = new TreeMap<>();
     for (Map.Entry<Integer, ClusterNode> entry : running.entrySet()) {
-      EmbeddedNode.State state = entry.getValue().state();
+      NodeStatus state = entry.getValue().status();
       if (state != null) {
         states.put(entry.getKey(), state);
       }
@@ -406,12 +403,12 @@ public final class KvCluster implements AutoCloseable {
     return states;
   }
 
-  private String describe(Map<Integer, EmbeddedNode.State> states) {
+  private String describe(Map<Integer, NodeStatus> states) {
     List<String> parts = new ArrayList<>();
     for (int id = 1; id <= size(); id++) {
-      EmbeddedNode.State state = states.get(id);
+      NodeStatus state = states.get(id);
       String silent = isRunning(id) ? "does not respond" : "stopped";
-      parts.add("node " + id + ": " + (state == null ? silent : state.status().condition()));
+      parts.add("node " + id + ": " + (state == null ? silent : state.condition()));
     }
     return String.join("; ", parts);
   }

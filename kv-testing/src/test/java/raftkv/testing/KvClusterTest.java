@@ -93,7 +93,7 @@ final class KvClusterTest {
           .atMost(Duration.ofSeconds(60))
           .until(
               () ->
-                  node.embedded().state().get().status().store().maxIndexBytes()
+                  node.embedded().status().get().store().maxIndexBytes()
                       == MemoryPlan.index(64 << 20));
 
       String large = "v".repeat(1 << 20);

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,19 +109,6 @@ final class Leader extends Role {
   }
 
   /**
-   * The votes that formed a new cluster, which are those of all members. They say what the members'
-   * programs know, until the first answers to appends do (safety rule 5.7).
-   */
-  void formedBy(SortedMap<NodeId, VoterIdentity> grants) {
-    for (Progress progress : followers.all()) {
-      VoterIdentity identity = grants.get(progress.peer);
-      if (identity != null) {
-        progress.knowsLevel(identity.newestLevel(), Progress.NEVER);
-      }
-    }
-  }
-
-  /**
    * What the programs of all members know, whether they count or not: a learner applies entries
    * too. A member that is silent, or was last heard in an earlier term, may run another program by
    * now (safety rule 5.7).
@@ -136,8 +122,8 @@ final class Leader extends Role {
   }
 
   private MemberLevel ownLevel() {
-    long held = firstIndex == 1 ? Long.MAX_VALUE : node.now() - contact.sinceNanos;
-    return new MemberLevel(node.self(), node.config().newestLevel(), held);
+    return new MemberLevel(
+        node.self(), node.config().newestLevel(), node.now() - contact.sinceNanos);
   }
 
   private MemberLevel levelOf(NodeId member) {
@@ -145,7 +131,6 @@ final class Leader extends Role {
     if (progress == null || progress.newestLevel() == 0) {
       return new MemberLevel(member, 0, 0);
     }
-    // Until the first answer, the vote that formed the cluster is what the member has said.
     return followers.isHeard(progress)
         ? new MemberLevel(member, progress.newestLevel(), progress.levelHeldNanos(node.now()))
         : new MemberLevel(member, 0, 0);

@@ -5,7 +5,6 @@ package raftkv.raft;
  *
  * @param newestLevel the newest level of the replicated state that the program knows; 0 if the
  *     member has not said so in this term and within the last election timeout
- * @param heldNanos for how long the leader has known this in its term; {@code Long.MAX_VALUE} if
- *     the member has known that level since the cluster formed
+ * @param heldNanos for how long the leader has known this in its term
  */
 public record MemberLevel(NodeId node, int newestLevel, long heldNanos) {}

@@ -29,12 +29,10 @@ final class Progress {
   private static final Flight NO_FLIGHT = new Flight(0, 0);
 
   /**
-   * The window of a peer that does not support level 5, or has a full disk. The latter requests a
-   * snapshot only after the appends have stopped (ADR 74).
+   * The window of a peer with a full disk. It requests a snapshot only after the appends have
+   * stopped (ADR 74).
    */
   private static final int NARROW_WINDOW_MESSAGES = 64;
-
-  private static final int WIDE_WINDOW_LEVEL = 5;
 
   /**
    * A longer round trip is a queue. It has to drain, or no renewal is confirmed (ADR 113). Two
@@ -93,8 +91,8 @@ final class Progress {
   /** The newest level that the peer's program knows, as it last said in this term; 0 before. */
   private int newestLevel;
 
-  /** Since when the peer has said so; {@link #NEVER} if it did when the cluster formed. */
-  private long levelSinceNanos = NEVER;
+  /** Since when the peer has said so. */
+  private long levelSinceNanos;
 
   /** When the peer's last response arrived; before the first, when the leader began to send. */
   private long heardNanos;
@@ -205,18 +203,14 @@ final class Progress {
 
   /** For how long the peer has known its newest level (see {@link MemberLevel}). */
   long levelHeldNanos(long nowNanos) {
-    return levelSinceNanos == NEVER ? Long.MAX_VALUE : nowNanos - levelSinceNanos;
+    return nowNanos - levelSinceNanos;
   }
 
-  /**
-   * Records the newest level that the peer's program knows.
-   *
-   * @param sinceNanos the present time, or {@link #NEVER} for a vote that formed the cluster
-   */
-  void knowsLevel(int level, long sinceNanos) {
+  /** Records the newest level that the peer's program knows. */
+  void knowsLevel(int level, long nowNanos) {
     if (level != newestLevel) {
       newestLevel = level;
-      levelSinceNanos = sinceNanos;
+      levelSinceNanos = nowNanos;
     }
   }
 
@@ -263,10 +257,9 @@ final class Progress {
   }
 
   private boolean hasRoom(RaftConfig.Flow flow) {
-    boolean isWide = abilities.mayAppend() && newestLevel >= WIDE_WINDOW_LEVEL;
     boolean isCongested = roundTripNanos() > CONGESTED_NANOS;
     return window.size() < flow.windowMessages()
-        && (isWide || window.size() < NARROW_WINDOW_MESSAGES)
+        && (abilities.mayAppend() || window.size() < NARROW_WINDOW_MESSAGES)
         && windowBytes < flow.windowBytes()
         && (!isCongested || window.size() < 2 || windowBytes < flow.maxAppendBytes());
   }

@@ -602,7 +602,6 @@ public final class RaftNode {
     Leader leader = new Leader(this, log().lastIndex() + 1);
     role = leader;
     if (forms) {
-      leader.formedBy(grants);
       Settings first = Settings.of(ClusterId.draw(random), grants, config.limits());
       appendOwn(EntryKind.SETTINGS, first.encode());
     } else {

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class ProgressTest {
   private static final NodeId PEER = new NodeId(2);
@@ -100,13 +98,11 @@ class ProgressTest {
     assertThat(progress.mayReplicate(CONFIG)).isTrue();
   }
 
-  @ParameterizedTest
-  @CsvSource({"5, false", "4, true"})
-  void aPeerWithAFullDiskOrALowLevelHasANarrowWindow(int level, boolean mayAppend) {
+  @Test
+  void aPeerWithAFullDiskHasANarrowWindow() {
     RaftConfig wide = TestConfigs.copy(CONFIG, 100, 2_048, 100);
     replicating();
-    progress.heard(IDENTITY, new Abilities(true, true, mayAppend), 2, 2);
-    progress.knowsLevel(level, 0);
+    progress.heard(IDENTITY, new Abilities(true, true, false), 2, 2);
     for (int sent = 0; sent < 64; sent++) {
       assertThat(progress.mayReplicate(wide)).isTrue();
       progress.sent(2, 1, 10);
@@ -114,7 +110,6 @@ class ProgressTest {
     assertThat(progress.mayReplicate(wide)).isFalse();
 
     heard(3);
-    progress.knowsLevel(5, 0);
     assertThat(progress.mayReplicate(wide)).isTrue();
   }
 

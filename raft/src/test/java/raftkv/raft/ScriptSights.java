@@ -106,10 +106,7 @@ final class ScriptSights {
   private void levels(ScriptWords words) {
     TestNode node = setting.node(words, 0);
     for (MemberLevel member : node.core().memberLevels()) {
-      String held =
-          member.heldNanos() == Long.MAX_VALUE
-              ? " since the cluster formed"
-              : " for " + member.heldNanos() / SECOND + " s";
+      String held = " for " + member.heldNanos() / SECOND + " s";
       trace.line(
           String.format(
               "%s knows of %s: %s",

@@ -24,6 +24,7 @@ import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.findings.Violation;
 import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.NetworkFaults;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
 import raftkv.simulation.node.NodeTuning;
@@ -74,7 +75,7 @@ final class ForkDrill {
               random.nextLong(),
               0,
               (failed, failure) -> failed.end(SimNode.End.KILLED));
-      node.installProgram(FormatLevel.NEWEST.number());
+      node.installProgram(Program.CURRENT);
       nodes.add(node);
     }
     this.client = new DirectClient(new ClientNetwork(timeline, random, nodes));

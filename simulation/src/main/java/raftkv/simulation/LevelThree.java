@@ -2,15 +2,18 @@ package raftkv.simulation;
 
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.findings.EventCounts;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
 import raftkv.simulation.values.ValuePlan;
 
 /**
- * What a seed of level 3 adds: faults in stored values, and sometimes a rolling upgrade with large
- * values in the state. At the end every value is intact, and both memory and disk are bounded.
+ * Faults in stored values, and sometimes an upgrade with large values in the state. The operator
+ * replaces one node at a time, although old and new programs refuse each other. At the end every
+ * value is intact, and both memory and disk are bounded.
  */
 final class LevelThree {
   private static final long LIMIT_SECONDS = 60;
@@ -29,7 +32,8 @@ final class LevelThree {
   }
 
   /** Starts the faults and the upgrade, after which a cluster of level 1 gets the other clients. */
-  void start(int level, LevelTwo clients) {
+  void start(LevelTwo clients) {
+    int level = FormatLevel.SERVED.number();
     faults.begin();
     if (plan.firstLevel() == level) {
       return;
@@ -45,15 +49,15 @@ final class LevelThree {
     long nanos = Xoshiro256.between(random, 5, 30) * Timeline.SECOND;
     for (SimNode node : world.nodes()) {
       nanos += Xoshiro256.between(random, 500, 3_000) * Timeline.MILLI;
-      world.timeline().after(nanos, () -> upgrade(node, level));
+      world.timeline().after(nanos, () -> upgrade(node));
     }
     if (plan.firstLevel() == 1) {
       world.timeline().after(nanos, () -> clients.start(level));
     }
   }
 
-  private void upgrade(SimNode node, int level) {
-    node.installProgram(level);
+  private void upgrade(SimNode node) {
+    node.installProgram(Program.CURRENT);
     if (node.isUp()) {
       world.end(node, SimNode.End.KILLED);
       world.startLater(node, 100 * Timeline.MILLI);

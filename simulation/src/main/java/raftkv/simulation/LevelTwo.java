@@ -51,9 +51,8 @@ import raftkv.state.model.TxnBranches;
 import raftkv.state.model.TxnStep;
 
 /**
- * What a seed of level 2 has in addition: the level is raised, clients hold locks and watch ranges.
- * At the end, each lease whose holder is silent has to end although leaders change, and each
- * watcher has to hear of everything.
+ * The clients that need a history: they hold locks and watch ranges. At the end, each lease whose
+ * holder is silent has to end although leaders change, and each watcher has to hear of everything.
  */
 final class LevelTwo {
   private static final int HOLDERS = 4;
@@ -136,15 +135,18 @@ final class LevelTwo {
         0);
   }
 
-  /** Begins to raise the level, and all that needs it. */
+  /** Limits that are so low that the clients reach them. */
+  static ModelLimits drawLimits(RandomGenerator random) {
+    long historyBytes = random.nextBoolean() ? Xoshiro256.between(random, 20_000, 60_000) : 4 << 20;
+    int leases = (int) Xoshiro256.between(random, 9, 12) + CONTENDERS;
+    return new ModelLimits(
+        historyBytes, leases, 4, 1_000, (int) Xoshiro256.between(random, 0, 40_000));
+  }
+
+  /** Starts the clients of a cluster that has this level, or is about to. */
   void start(int level) {
-    for (int i = 0; i < 2; i++) {
-      // Two leaders may propose it, with different limits.
-      long historyBytes = draw(0, 1) == 0 ? draw(20_000, 60_000) : 4 << 20;
-      ModelLimits limits =
-          new ModelLimits(historyBytes, draw(9, 12) + CONTENDERS, 4, 1_000, draw(0, 40_000));
-      probe(new RaiseLevel(level, limits)).begin();
-    }
+    // A second raise to the same level, with other limits, must change nothing.
+    probe(new RaiseLevel(level, drawLimits(random))).begin();
     holders.forEach(LockHolder::start);
     contenders.forEach(LockContender::start);
     watchers.forEach(Watcher::start);
@@ -282,12 +284,8 @@ final class LevelTwo {
 
   /** Checks what is left when all clients have stopped. Nothing is broken any more. */
   void finish() {
-    if (level().hasLargeTxns()) {
-      expectLargeTxn();
-    }
-    if (level().hasOnlineLimits()) {
-      hideDelete();
-    }
+    expectLargeTxn();
+    hideDelete();
     watchers.forEach(Watcher::hurry);
     holders.forEach(LockHolder::stop);
     contenders.forEach(LockContender::stop);
@@ -310,7 +308,7 @@ final class LevelTwo {
 
   /** No client retries any more, so the operator may run the command (ADR 133). */
   void forgetClientIds() {
-    if (!level().remembersEvictedIds() || !world.checker().committed().reference().hasEvicted()) {
+    if (!world.checker().committed().reference().hasEvicted()) {
       return;
     }
     Put first =

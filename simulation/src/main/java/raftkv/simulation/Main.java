@@ -123,7 +123,7 @@ public final class Main {
     RunResult shown = options.shrinks() ? shrink(failure) : failure;
     shown.lastLines().forEach(System.out::println);
     System.out.println("seed " + shown.seed() + " FAILED: " + shown.failure());
-    String rest = " " + options.scenario() + left + " --trace";
+    String rest = options.scenario().toString() + left + " --trace";
     System.out.println("again: simulation/run --seed " + shown.seed() + rest);
     return false;
   }

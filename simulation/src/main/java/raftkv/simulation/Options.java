@@ -3,13 +3,12 @@ package raftkv.simulation;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import raftkv.ports.FormatLevel;
 import raftkv.simulation.findings.EventCounts;
 
 /**
  * What the seed runner is asked for.
  *
- * @param scenario the newest level without membership changes by default
+ * @param scenario the standard one by default
  * @param jobs seeds at a time
  * @param flags the options without a value
  * @param limits what is left out of the seeds
@@ -17,7 +16,7 @@ import raftkv.simulation.findings.EventCounts;
 record Options(
     long fromSeed, long toSeed, Scenario scenario, int jobs, List<String> flags, RunLimits limits) {
   static final String USAGE =
-      "usage: simulation/run --seed N [--trace] | --seeds A..B [--level N | --members | --recovery] [--users] [--cold]\n"
+      "usage: simulation/run --seed N [--trace] | --seeds A..B [ --members | --recovery] [--users] [--cold]\n"
           + "       [--log] [--jobs N] [--shrink] [--keep-going] [--faults N] [--clients N] [--without KIND,KIND...]";
 
   private static final List<String> FLAGS =
@@ -34,7 +33,6 @@ record Options(
   /** Reads the command line; null if it cannot be understood. */
   static @Nullable Options parse(String[] words) {
     String seeds = "";
-    int level = FormatLevel.NEWEST.number();
     int jobs = 1;
     List<String> flags = new ArrayList<>();
     RunLimits limits = RunLimits.NONE;
@@ -42,7 +40,6 @@ record Options(
       for (int i = 0; i < words.length; i++) {
         switch (words[i]) {
           case "--seed", "--seeds" -> seeds = words[++i];
-          case "--level" -> level = Integer.parseInt(words[++i]);
           case "--jobs" -> jobs = Integer.parseInt(words[++i]);
           case "--faults" -> limits = limits.withFaults(Long.parseLong(words[++i]));
           case "--clients" -> limits = limits.withClients(Integer.parseInt(words[++i]));
@@ -55,7 +52,6 @@ record Options(
       long to = Long.parseLong(ends[ends.length - 1]);
       Scenario scenario =
           new Scenario(
-              level,
               flags.contains("--members"),
               flags.contains("--users"),
               flags.contains("--recovery"),

@@ -16,6 +16,7 @@ import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.findings.EventCounts;
 import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.NetworkFaults;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
 import raftkv.simulation.node.PortObserver;
@@ -47,7 +48,7 @@ final class RestoredCluster {
       SimDisk disk = SimDisk.holding(timeline, number == 1 ? files : new TreeMap<>());
       NodeEnvironment environment = environment(new NodeId(number), disk, network);
       SimNode node = new SimNode(environment, number, 0, (failed, failure) -> {});
-      node.installProgram(FormatLevel.NEWEST.number());
+      node.installProgram(Program.CURRENT);
       nodes.add(node);
     }
     this.clients = new ClientNetwork(timeline, new Xoshiro256(1), nodes);

@@ -32,6 +32,7 @@ import raftkv.simulation.findings.Violation;
 import raftkv.simulation.findings.Violations;
 import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.NetworkFaults;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
 import raftkv.simulation.node.NodeTuning;
@@ -103,7 +104,7 @@ public final class SimWorld {
   private final RecoveryPlan recoveryPlan;
 
   /** Null in a seed of level 1. */
-  private final @Nullable LevelTwo levelTwo;
+  private final LevelTwo levelTwo;
 
   /** Null if the members never change. */
   private final @Nullable MemberChanges memberChanges;
@@ -112,12 +113,12 @@ public final class SimWorld {
   private final @Nullable Users users;
 
   /**
-   * A run at the newest level that has not started yet.
+   * A standard run that has not started yet.
    *
    * @param lines receives each line of the trace; null if it is not printed
    */
   public SimWorld(long seed, @Nullable Consumer<String> lines) {
-    this(seed, Scenario.ofLevel(FormatLevel.NEWEST.number()), RunLimits.NONE, lines);
+    this(seed, Scenario.STANDARD, RunLimits.NONE, lines);
   }
 
   /** A run of that scenario, without the faults and clients that the limits exclude. */
@@ -155,9 +156,8 @@ public final class SimWorld {
     SimClient.Dependencies shared =
         new SimClient.Dependencies(
             timeline, clientRandom, clientNetwork, answers, eventCounts, trace);
-    buildClients(shared, scenario.level() == 1 ? 0 : TRANSACTION_RATE);
-    this.levelTwo =
-        scenario.level() == 1 ? null : new LevelTwo(this, shared, new Xoshiro256(seeds.nextLong()));
+    buildClients(shared);
+    this.levelTwo = new LevelTwo(this, shared, new Xoshiro256(seeds.nextLong()));
     this.memberChanges =
         scenario.changesMembers() ? new MemberChanges(this, faults, memberRandom) : null;
     this.users = scenario.hasUsers() ? new Users(shared, machines, checker.committed()) : null;
@@ -177,19 +177,23 @@ public final class SimWorld {
     int fileBytes = SeedPlan.SCALED_FILE_BYTES;
     return scenario.drillsRecovery()
         ? new ValuePlan(
-            0, valueRandom.nextBoolean() ? 0 : fileBytes / 2, fileBytes, 16, scenario.level())
-        : ValuePlan.draw(valueRandom, scenario.level());
+            0,
+            valueRandom.nextBoolean() ? 0 : fileBytes / 2,
+            fileBytes,
+            16,
+            FormatLevel.SERVED.number())
+        : ValuePlan.draw(valueRandom, scenario.changesMembers());
   }
 
   private Pressure pressure() {
     return scenario.drillsRecovery()
         ? Pressure.scaledDown(SeedPlan.SCALED_FILE_BYTES)
-        : Pressure.draw(new Xoshiro256(~seed), scenario.level());
+        : Pressure.draw(new Xoshiro256(~seed));
   }
 
   private void buildMachines(MemberPlan members, long nodeSeeds) {
     // Leases rely on clocks that run about equally fast.
-    int maxDrift = scenario.level() == 1 ? 51 : 10;
+    int maxDrift = 10;
     for (int number = 1; number <= members.machines(); number++) {
       NodeId id = new NodeId(number);
       DiskFaults diskFaults = new DiskFaults(timeline, diskRandom, plan.forceNanos());
@@ -210,12 +214,20 @@ public final class SimWorld {
       int drift = (int) Xoshiro256.between(faultRandom, -maxDrift, maxDrift);
       SimNode node =
           new SimNode(environment, nodeSeeds + number * 1_000_003L, drift, this::onFailure);
-      node.installProgram(number <= members.founders() ? valuePlan.firstLevel() : scenario.level());
+      node.installProgram(number <= members.founders() ? firstProgram() : Program.CURRENT);
       machines.add(node);
       if (number > members.founders()) {
         unused.add(id);
       }
     }
+  }
+
+  /** Each founder proposes other limits, so that it matters whose raise comes first. */
+  private Program firstProgram() {
+    int level = valuePlan.firstLevel();
+    return scenario.drillsRecovery()
+        ? Program.CURRENT
+        : new Program(level, level, LevelTwo.drawLimits(valueRandom));
   }
 
   private ValueChecker checkValues(NodeId id, SimDisk disk) {
@@ -226,11 +238,11 @@ public final class SimWorld {
             timeline, violations, eventCounts, checker.committed().reference()::level));
   }
 
-  private void buildClients(SimClient.Dependencies shared, int transactionRate) {
+  private void buildClients(SimClient.Dependencies shared) {
     for (int i = 1; i <= plan.clients(); i++) {
       SimClient client =
           new SimClient(
-              i, shared, plan.behavior(shared.random(), transactionRate, valuePlan.largeRate()));
+              i, shared, plan.behavior(shared.random(), TRANSACTION_RATE, valuePlan.largeRate()));
       if (i <= limits.clients()) {
         clients.add(client);
       }
@@ -324,26 +336,20 @@ public final class SimWorld {
     if (users != null) {
       users.stop();
     }
-    if (levelTwo != null) {
-      levelTwo.finish();
-    }
+    levelTwo.finish();
     runFor(5 * Timeline.SECOND);
-    if (levelTwo != null) {
-      levelTwo.forgetClientIds();
-    }
+    levelTwo.forgetClientIds();
   }
 
-  private void finish(@Nullable LevelThree levelThree) {
+  private void finish(LevelThree levelThree) {
     stopClients();
-    if (levelThree != null) {
-      levelThree.finish();
-      new OutageDrill(this, endingRandom).run(memberChanges != null);
-    }
+    levelThree.finish();
+    new OutageDrill(this, endingRandom).run(memberChanges != null);
     new RecoveryPromise(this, endingRandom).check();
     Xoshiro256 forkRandom = new Xoshiro256(endingRandom.nextLong());
-    if (levelThree != null && forkRandom.nextBoolean()) {
+    if (forkRandom.nextBoolean()) {
       new ForkDrill(this, forkRandom).run();
-    } else if (levelThree != null) {
+    } else {
       new ReadinessDrill(this, forkRandom).run();
     }
   }
@@ -358,10 +364,8 @@ public final class SimWorld {
     }
   }
 
-  private void playSequel(@Nullable LevelThree levelThree) {
-    if (levelThree != null) {
-      levelThree.afterRecovery();
-    }
+  private void playSequel(LevelThree levelThree) {
+    levelThree.afterRecovery();
     if (recoveryPlan.sequel() == RecoveryPlan.Sequel.DAMAGED_NODE_IS_NEEDED) {
       new DamagedNode(this, endingRandom).run();
     } else if (recoveryPlan.sequel() == RecoveryPlan.Sequel.STATES_DIFFER) {
@@ -369,16 +373,13 @@ public final class SimWorld {
     }
   }
 
-  /** Starts what the levels above 1 add. Returns null below level 3. */
-  private @Nullable LevelThree startLevels() {
-    if (levelTwo != null && valuePlan.firstLevel() > 1) {
+  /** Starts what the levels above 1 add. */
+  private LevelThree startLevels() {
+    if (valuePlan.firstLevel() > 1) {
       levelTwo.start(valuePlan.firstLevel());
     }
-    if (levelTwo == null || !FormatLevel.of(scenario.level()).storesValuesOnDisk()) {
-      return null;
-    }
     LevelThree levelThree = new LevelThree(this, valuePlan, faults, valueRandom);
-    levelThree.start(scenario.level(), levelTwo);
+    levelThree.start(levelTwo);
     return levelThree;
   }
 

@@ -1,7 +1,6 @@
 package raftkv.simulation;
 
 import java.util.random.RandomGenerator;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.simulation.time.Timeline;
 
@@ -19,7 +18,7 @@ record Slowness(long distanceNanos, long bytesPerSecond, long forceNanos) {
   private static final long MEGABIT = 125_000;
 
   static Slowness of(long seed, Scenario scenario) {
-    boolean isStandard = scenario.equals(Scenario.ofLevel(FormatLevel.NEWEST.number()));
+    boolean isStandard = scenario.equals(Scenario.STANDARD);
     if (!isStandard || seed % 10 != 7) {
       return NONE;
     }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.ports.FormatLevel;
 import raftkv.simulation.findings.EventCounts;
 
 class OptionsTest {
@@ -21,10 +20,9 @@ class OptionsTest {
 
     assertThat(options.fromSeed()).isEqualTo(7);
     assertThat(options.toSeed()).isEqualTo(19);
-    assertThat(options.scenario()).isEqualTo(Scenario.ofLevel(FormatLevel.NEWEST.number()));
-    assertThat(parsed("--seed 7 --level 1").scenario()).isEqualTo(Scenario.ofLevel(1));
-    assertThat(parsed("--seed 7 " + Scenario.MEMBERS).scenario()).isEqualTo(Scenario.MEMBERS);
-    assertThat(parsed("--seed 7 " + Scenario.USERS).scenario()).isEqualTo(Scenario.USERS);
+    assertThat(options.scenario()).isEqualTo(Scenario.STANDARD);
+    assertThat(parsed("--seed 7" + Scenario.MEMBERS).scenario()).isEqualTo(Scenario.MEMBERS);
+    assertThat(parsed("--seed 7" + Scenario.USERS).scenario()).isEqualTo(Scenario.USERS);
     assertThat(options.jobs()).isEqualTo(2);
     assertThat(options.limits()).isEqualTo(RunLimits.NONE);
   }
@@ -50,8 +48,7 @@ class OptionsTest {
         "--seed x",
         "--seeds 1..",
         "--jobs 0 --seed 1",
-        "--level 99 --seed 1",
-        "--level 2 --members --seed 1",
+        "--recovery --members --seed 1",
         "--without WAR",
         "-v"
       })

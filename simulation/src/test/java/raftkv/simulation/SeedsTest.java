@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import raftkv.ports.FormatLevel;
 import raftkv.simulation.findings.EventCounts;
 
 /**
@@ -34,7 +33,7 @@ class SeedsTest {
 
   @Test
   void standardSeedsPass() throws Exception {
-    run(Scenario.ofLevel(FormatLevel.NEWEST.number()), Long.getLong("sim.seeds", 1));
+    run(Scenario.STANDARD, Long.getLong("sim.seeds", 1));
   }
 
   /** One seed of each {@link Slowness}. */
@@ -42,17 +41,9 @@ class SeedsTest {
   @ParameterizedTest
   @ValueSource(longs = {10_007, 10_017, 10_027, 10_037})
   void slowSeedsPass(long seed) throws Exception {
-    Scenario standard = Scenario.ofLevel(FormatLevel.NEWEST.number());
+    Scenario standard = Scenario.STANDARD;
     assertThat(Slowness.of(seed, standard).isSlow()).isTrue();
     run(standard, seed, 1);
-  }
-
-  /** A cluster stays at an older level until its upgrade is finished. */
-  @Tag("long")
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2})
-  void standardSeedsOfOlderLevelsPass(int level) throws Exception {
-    run(Scenario.ofLevel(level), Long.getLong("sim.seeds", 1));
   }
 
   /** Also checks coverage: each kind of event has to happen in at least one seed. */
@@ -60,12 +51,10 @@ class SeedsTest {
   @Tag("release")
   @Test
   void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
-    EventCounts total = run(Scenario.ofLevel(FormatLevel.NEWEST.number()), EXHAUSTIVE ? 210 : 80);
+    EventCounts total = run(Scenario.STANDARD, EXHAUSTIVE ? 310 : 130);
     total.add(run(Scenario.MEMBERS, EXHAUSTIVE ? 60 : 30));
     total.add(run(Scenario.USERS, 15));
     total.add(run(Scenario.RECOVERY, EXHAUSTIVE ? 300 : 123));
-    total.add(run(Scenario.ofLevel(2), 50));
-    total.add(run(Scenario.ofLevel(1), EXHAUSTIVE ? 150 : 50));
 
     for (EventCounts.Kind kind : EventCounts.Kind.values()) {
       assertThat(total.of(kind)).as("%s happens in some seed", kind).isPositive();
@@ -78,7 +67,7 @@ class SeedsTest {
 
   private static EventCounts run(Scenario scenario, long first, long seeds) throws Exception {
     String range = first + ".." + (first + seeds - 1);
-    System.out.println("standard seeds " + range + " with " + scenario);
+    System.out.println("standard seeds " + range + scenario);
     List<String> failures = new ArrayList<>();
     EventCounts total = new EventCounts();
     long virtualNanos = 0;

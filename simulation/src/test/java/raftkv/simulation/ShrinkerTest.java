@@ -15,8 +15,8 @@ class ShrinkerTest {
     Configurator.setRootLevel(Level.OFF);
     RunLimits limits = RunLimits.NONE.withFaults(3).withClients(1);
 
-    RunResult first = new SimWorld(42, Scenario.ofLevel(1), limits, null).run();
-    RunResult second = new SimWorld(42, Scenario.ofLevel(1), limits, null).run();
+    RunResult first = new SimWorld(42, Scenario.STANDARD, limits, null).run();
+    RunResult second = new SimWorld(42, Scenario.STANDARD, limits, null).run();
 
     assertThat(first.failure()).isNull();
     assertThat(first.faults()).isEqualTo(3);

@@ -42,7 +42,7 @@ class ArchiveRestoreIT {
     archive = directory.resolve("archive");
     try (Cluster old = Cluster.of(1, Files.createDirectory(directory.resolve("old")))) {
       old.startAll();
-      old.awaitNewestLevel();
+      old.awaitHealthy();
       Process archiver = follow(old);
       try {
         awaitArchived(1);

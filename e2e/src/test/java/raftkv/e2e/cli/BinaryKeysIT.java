@@ -33,7 +33,7 @@ class BinaryKeysIT {
   static void start() {
     cluster = Cluster.of(1, directory);
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     plain = CliSession.at(cluster.endpoints());
     escaped = plain.with("KV_ESCAPE_KEYS", true);
   }

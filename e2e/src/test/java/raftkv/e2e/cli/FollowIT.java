@@ -40,7 +40,7 @@ class FollowIT {
   static void startNode() {
     cluster = Cluster.of(1, shared);
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     client = cluster.connect(Duration.ofMinutes(1));
   }
 

@@ -46,7 +46,7 @@ class RestrictedUserIT {
             KvClient.builder(cluster.config(cluster.endpoints()).withTimeout(PATIENCE))
                 .credentials("app", () -> password)
                 .connect()) {
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       long before = app.put("app/before", "authentication").modIndex();
       CliSession root = enableUsers(CliSession.at(cluster.endpoints()));
       CliSession discovering = root.with("KV_ENDPOINTS", cluster.node(1).endpoint());

@@ -52,7 +52,6 @@ class UndoIT {
     cluster.node(1).limitHeap("1g");
     cluster.startAll();
     cluster.awaitHealthy();
-    cluster.awaitNewestLevel();
     client = cluster.connect(PATIENCE);
     cli = CliSession.at(cluster.endpoints());
   }

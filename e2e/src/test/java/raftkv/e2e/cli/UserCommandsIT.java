@@ -35,7 +35,7 @@ class UserCommandsIT {
   static void enableAuthentication() {
     cluster = Cluster.of(1, directory);
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     anonymous = CliSession.at(cluster.endpoints());
     root = anonymous.as("root", "top secret");
 

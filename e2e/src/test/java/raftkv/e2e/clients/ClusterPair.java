@@ -28,7 +28,7 @@ record ClusterPair(Cluster ours, RealEtcd etcd) implements AutoCloseable {
   static Cluster startOurs(Path directory, List<String> options) {
     Cluster cluster = Cluster.started(directory, options);
     try {
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       awaitService(cluster.endpoints());
       return cluster;
     } catch (RuntimeException | Error failed) {

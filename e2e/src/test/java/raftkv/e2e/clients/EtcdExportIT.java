@@ -76,7 +76,7 @@ class EtcdExportIT {
     try (Cluster cluster = Cluster.of(1, directory, Cluster.PATIENT_ELECTIONS)) {
       NodeProcess node = cluster.node(1);
       cluster.startAll();
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       long revision = store.fill(connect(node.endpoint()));
       RandomStore.Contents expected = store.read(connect(node.endpoint()));
       assertThat(expected.keys()).hasSizeGreaterThan(3_000);

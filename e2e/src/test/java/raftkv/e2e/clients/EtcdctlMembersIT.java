@@ -41,7 +41,7 @@ class EtcdctlMembersIT {
   @Test
   void growsReplacesAndShrinksUntilNoFounderIsLeft() {
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     write();
     List<NodeProcess> others = Stream.of(2, 3).map(cluster::newNode).toList();
     Etcdctl etcdctl = new Etcdctl(cluster.endpoints(), directory);

@@ -24,7 +24,7 @@ class LargeTxnIT {
   void theLimitIsRaisedOnlineAndSurvivesARestart() {
     try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.startAll();
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       Operator operator = new Operator(cluster);
       Etcdctl etcdctl = new Etcdctl(cluster.endpoints(), directory);
       assertThat(transact(etcdctl, "put k%d v", 129).err()).contains(TOO_MANY);

@@ -178,7 +178,7 @@ class SickNodeIT {
             "KV_JAVA_OPTS",
             "-XX:TieredStopAtLevel=1 " + PausedThread.javaOption(debugPort)));
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     cluster.makeLeader(cluster.node(1));
     etcdctl = new Etcdctl(cluster.endpoints(), directory);
     jetcd = JetcdClient.connect(cluster.endpoints());

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.TlsConfig;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.Member;
 import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.StateHashResponse;
@@ -80,8 +79,7 @@ public final class Cluster implements AutoCloseable {
     Cluster cluster = new Cluster(directory, 3, moreOptions);
     try {
       cluster.startAll();
-      // A write that precedes the raise would keep the cluster at level 1 for the rollback window.
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       return cluster;
     } catch (RuntimeException | Error failed) {
       cluster.close();
@@ -257,15 +255,6 @@ public final class Cluster implements AutoCloseable {
     eventually(this + " healthy")
         .until(() -> nodes.stream().allMatch(node -> follows(status(node), index)));
     return awaitLeader();
-  }
-
-  /** Waits until the cluster is healthy and has the format level that membership changes need. */
-  public void awaitNewestLevel() {
-    NodeProcess leader = awaitHealthy();
-    eventually("the newest level")
-        .until(
-            () -> status(leader),
-            now -> now != null && now.getLevel() == FormatLevel.NEWEST.number());
   }
 
   /**

@@ -68,7 +68,7 @@ class InterruptedChangesIT {
 
   @Test
   void changesCompleteAlthoughNodesAreKilledAtEachStep() throws IOException {
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     StoredData stored = StoredData.write(cluster, STORED_KEYS);
     try (Load started = Load.startLight(cluster)) {
       load = started;

@@ -84,7 +84,7 @@ class MembersRunIT {
 
   private void run(String reportFile) throws Exception {
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     cluster.node(1).restartToGrow(joiners.subList(0, 2));
     cluster.awaitHealthy();
     List<String> endpoints = allNodes().map(NodeProcess::endpoint).toList();

@@ -78,7 +78,7 @@ class CapacityIT {
   private static NodeProcess start(Cluster cluster, String heap) {
     cluster.nodes().forEach(node -> node.limitHeap(heap));
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     return cluster.awaitLeader();
   }
 

@@ -50,7 +50,7 @@ class ConnectionHeapIT {
       NodeProcess node = cluster.node(1);
       node.limitHeap("80m");
       cluster.startAll();
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       try (Connection oldest = Api.ETCD.connect(node.endpoint())) {
         Bulk.fill(oldest, DATA, 1, 400);
         for (int i = 0; i < CLIENTS; i++) {

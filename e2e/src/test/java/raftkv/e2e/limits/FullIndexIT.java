@@ -46,7 +46,7 @@ class FullIndexIT {
     try (Cluster cluster = Cluster.of(3, directory, Cluster.PATIENT_ELECTIONS)) {
       cluster.nodes().forEach(node -> node.limitHeap(HEAP));
       cluster.startAll();
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       NodeProcess leader = cluster.awaitLeader();
       NodeProcess lagging = cluster.without(leader).get(0);
       fillSessions(cluster);

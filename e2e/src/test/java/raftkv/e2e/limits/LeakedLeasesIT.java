@@ -34,7 +34,7 @@ class LeakedLeasesIT {
     try (Cluster cluster = Cluster.of(3, directory, Cluster.PATIENT_ELECTIONS)) {
       cluster.nodes().forEach(node -> node.limitHeap(HEAP_MEBIBYTES + "m"));
       cluster.startAll();
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       NodeProcess leader = cluster.awaitLeader();
       long term = cluster.awaitValue("a status", () -> cluster.status(leader)).getTerm();
 

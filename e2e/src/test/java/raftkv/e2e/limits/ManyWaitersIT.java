@@ -38,7 +38,7 @@ class ManyWaitersIT {
     try (Cluster cluster = Cluster.of(1, directory)) {
       NodeProcess node = cluster.node(1);
       node.startWithHeap("768m");
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       List<KvClient> clients = Stream.generate(() -> Cluster.connectTo(node)).limit(4).toList();
       try {
         assertThat(tokensOfWaiters(clients)).hasSize(WAITERS).isSorted();

@@ -150,7 +150,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
     token = "";
     cluster = Cluster.of(3, directory, options);
     nodes().forEach(node -> node.startWith(environment));
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     try (KvClient operator = cluster.connect()) {
       operator.cluster().setLimits(limits).join();
     }

@@ -109,7 +109,7 @@ class RetainedHeapIT {
           Map.of(
               "KV_HEAP", (HEAP_BYTES >> 20) + "m", "KV_DIRECT", "64m", "KV_JAVA_OPTS", JVM_OPTIONS);
       cluster.nodes().forEach(each -> each.startWith(memory));
-      cluster.awaitNewestLevel();
+      cluster.awaitHealthy();
       NodeProcess leader = cluster.awaitLeader();
       node = cluster.without(leader).get(0);
       waitingForResponseMemory();

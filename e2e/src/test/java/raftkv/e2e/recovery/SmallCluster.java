@@ -74,7 +74,7 @@ final class SmallCluster implements AutoCloseable {
 
   void start() {
     cluster.startAll();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
   }
 
   long acknowledged() {

@@ -74,7 +74,7 @@ final class Deployment implements AutoCloseable {
     }
     cluster.useTls(certificates.client(OPERATOR));
     awaitResponses();
-    cluster.awaitNewestLevel();
+    cluster.awaitHealthy();
     try (KvClient operator = cluster.connect(PATIENCE)) {
       createUsers(operator.auth());
     }

@@ -31,6 +31,8 @@ public record Condition(Kind kind, String detail) {
     DISK_HANGS("disk hangs"),
     /** The node does not serve, and knows no reason. */
     READS_TIME_OUT("reads time out"),
+    /** The leader, of an older release, has not raised the level to one that this node serves. */
+    OLD_FORMAT("old data format"),
     /** The node serves, and is about to open its client port, or cannot. */
     PORT_CLOSED("client port is closed"),
     NO_LEADER("no leader"),
@@ -137,6 +139,7 @@ public record Condition(Kind kind, String detail) {
     return isServing()
         || lacksLeader()
         || kind == Kind.READS_TIME_OUT
+        || kind == Kind.OLD_FORMAT
         || kind == Kind.CHECKPOINT_WAIT
         || kind == Kind.PORT_CLOSED
         || kind == Kind.DISK_HANGS;

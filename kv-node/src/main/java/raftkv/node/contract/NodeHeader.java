@@ -12,7 +12,6 @@ import raftkv.raft.NodeId;
  * @param configurationIndex of the newest committed configuration; 0 before the first change
  * @param leaderAddress the leader's address in the configuration; empty if there is no leader, and
  *     before the first change, when the addresses from this node's options apply
- * @param levelRises whether the state is about to get a newer level, as in a new cluster
  */
 public record NodeHeader(
     @Nullable ClusterId clusterId,
@@ -21,8 +20,7 @@ public record NodeHeader(
     long appliedIndex,
     @Nullable NodeId leader,
     long configurationIndex,
-    String leaderAddress,
-    boolean levelRises) {
+    String leaderAddress) {
 
   /** The header of a cluster that has only ever had its founders. */
   public NodeHeader(
@@ -31,6 +29,6 @@ public record NodeHeader(
       long term,
       long appliedIndex,
       @Nullable NodeId leader) {
-    this(clusterId, node, term, appliedIndex, leader, 0, "", false);
+    this(clusterId, node, term, appliedIndex, leader, 0, "");
   }
 }

@@ -6,14 +6,20 @@ package raftkv.node.contract;
  * @param deadlineNanos the latest time of the answer ({@link RequestDeadline}), by the loop's clock
  * @param isOptional whether the read only delays a response that is known already. It is refused
  *     when the node sends its clients away, so that they still get that response
+ * @param needsHistory whether even a stale read must wait while the state has level 1
  */
-public record ReadRequest(Consistency consistency, long deadlineNanos, boolean isOptional) {
+public record ReadRequest(
+    Consistency consistency, long deadlineNanos, boolean isOptional, boolean needsHistory) {
   public ReadRequest(Consistency consistency, long deadlineNanos) {
-    this(consistency, deadlineNanos, false);
+    this(consistency, deadlineNanos, false, false);
   }
 
   public ReadRequest asOptional() {
-    return new ReadRequest(consistency, deadlineNanos, true);
+    return new ReadRequest(consistency, deadlineNanos, true, needsHistory);
+  }
+
+  public ReadRequest withHistory() {
+    return new ReadRequest(consistency, deadlineNanos, isOptional, true);
   }
 
   /** How new the state must be. */

@@ -11,7 +11,6 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.LeaseBook;
 import raftkv.ports.LeaseBook.Lease;
 import raftkv.ports.StateMachine;
@@ -37,6 +36,8 @@ final class LeaseClock {
    */
   private static final long MAX_DELAY_MILLIS = 1_000;
 
+  static final long MAX_DELAY_NANOS = MAX_DELAY_MILLIS * MILLISECOND;
+
   /** One entry expires leases with at most this many keys, or a single larger lease. */
   private static final int MAX_EXPIRED_KEYS = 2_000;
 
@@ -52,7 +53,6 @@ final class LeaseClock {
   private static final long MAX_SLEEP_MILLIS = 1_000;
 
   private final NodeContext context;
-  private final StateMachine machine;
   private final LeaseBook book;
   private final Runnable onUnblocked;
   private final long term;
@@ -91,7 +91,6 @@ final class LeaseClock {
    */
   LeaseClock(NodeContext context, StateMachine machine, Runnable onUnblocked) {
     this.context = context;
-    this.machine = machine;
     this.book = machine.leaseBook();
     this.inheritedIndex = machine.appliedIndex();
     this.onUnblocked = onUnblocked;
@@ -112,8 +111,7 @@ final class LeaseClock {
   Countdown track(Lease lease) {
     Countdown countdown = byId.get(lease.id());
     if (countdown == null) {
-      boolean coversDelay = hasFixedMargins() && lease.grantIndex() <= inheritedIndex;
-      long margin = marginMillis() + (coversDelay ? MAX_DELAY_MILLIS : 0);
+      long margin = MARGIN_MILLIS + (lease.grantIndex() <= inheritedIndex ? MAX_DELAY_MILLIS : 0);
       countdown = new Countdown(lease, nowMillis(), margin);
       byId.put(lease.id(), countdown);
       byExpiry.add(countdown);
@@ -138,7 +136,7 @@ final class LeaseClock {
     Countdown countdown = track(lease);
     if (!countdown.expiring) {
       byExpiry.remove(countdown);
-      countdown.renew(nowMillis(), marginMillis());
+      countdown.renew(nowMillis(), MARGIN_MILLIS);
       byExpiry.add(countdown);
       silent.renewed(countdown);
     }
@@ -154,24 +152,6 @@ final class LeaseClock {
   /** The time that a lease has left, as its holder may count it. */
   long leftMillis(Lease lease) {
     return track(lease).leftMillis(nowMillis());
-  }
-
-  /**
-   * How long after its arrival a request may still be answered. Below level 5, the next leader
-   * covers that with half of its margin.
-   */
-  long maxDelayNanos() {
-    long millis = hasFixedMargins() ? MAX_DELAY_MILLIS : marginMillis() / 2;
-    return Math.min(millis, MAX_DELAY_MILLIS) * MILLISECOND;
-  }
-
-  /** Below level 5 an election timeout, without the patience that the next leader may not have. */
-  private long marginMillis() {
-    return hasFixedMargins() ? MARGIN_MILLIS : context.raft.longestTimeoutNanos() / MILLISECOND;
-  }
-
-  private boolean hasFixedMargins() {
-    return FormatLevel.of(machine.level()).hasFixedLeaseMargins();
   }
 
   void onApplied(long index) {

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
 import raftkv.raft.NodeId;
 
@@ -26,9 +25,6 @@ final class LeaseForwarder {
   private static final long MAX_PAUSE_NANOS = 1_000_000_000L;
   private static final long RUN_BITS = 0x7fff_ffff_fff0_0000L;
   private static final int WINDOW = 1_024;
-
-  /** A leader of the level-2 release queues 256 messages per peer, including Raft's own. */
-  private static final int LEVEL_2_WINDOW = 128;
 
   private final NodeContext context;
   private final NodePorts ports;
@@ -93,7 +89,7 @@ final class LeaseForwarder {
       hasResponded = false;
       inFlight.values().forEach(call -> send(call, FIRST_PAUSE_NANOS));
     }
-    while (!queued.isEmpty() && inFlight.size() < window()) {
+    while (!queued.isEmpty() && inFlight.size() < WINDOW) {
       LeaseCall call = queued.iterator().next();
       queued.remove(call);
       if (lastNumber == 0) {
@@ -107,10 +103,6 @@ final class LeaseForwarder {
       resendScheduled = true;
       context.deadlines.at(context.now() + FIRST_PAUSE_NANOS, this::resend);
     }
-  }
-
-  private int window() {
-    return FormatLevel.of(ports.machine().level()).hasLeaseTicks() ? WINDOW : LEVEL_2_WINDOW;
   }
 
   /** A request keeps its number, because the response may merely be slow. */

@@ -130,8 +130,8 @@ public final class LeaseRouter {
       refuse(call, Refusal.leaseNotFound(call.request.lease()));
     } else if (!running.isRunning()) {
       route(call);
-    } else if (delayNanos > running.maxDelayNanos()) {
-      warnOfDelay(delayNanos, running);
+    } else if (delayNanos > LeaseClock.MAX_DELAY_NANOS) {
+      warnOfDelay(delayNanos);
       route(call);
     } else if (!call.request.renew()) {
       requests.finish(
@@ -143,14 +143,14 @@ public final class LeaseRouter {
     }
   }
 
-  private void warnOfDelay(long delayNanos, LeaseClock running) {
+  private void warnOfDelay(long delayNanos) {
     if (context.now() >= nextWarningNanos) {
       nextWarningNanos = context.now() + WARNING_PAUSE_NANOS;
       LOG.warn(
           "a lease request is repeated: a majority confirmed it after {}, but the limit is {}"
               + " node={} term={}",
           TextFormat.millis(delayNanos),
-          TextFormat.millis(running.maxDelayNanos()),
+          TextFormat.millis(LeaseClock.MAX_DELAY_NANOS),
           context.self(),
           context.raft.term());
     }

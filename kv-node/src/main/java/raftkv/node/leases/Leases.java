@@ -28,11 +28,16 @@ public final class Leases implements LeaseBook.Listener {
     machine.leaseBook().follow(this);
   }
 
-  /** Called after each applied entry. The first entry of a leader's own term starts its clock. */
+  /**
+   * Called after each applied entry. A leader starts its clock with the first entry of its term, or
+   * with the raise to the served level.
+   */
   public void onApplied(LogPosition position) {
     if (clock != null && clock.isRunning()) {
       clock.onApplied(position.index());
-    } else if (context.raft.isLeader() && context.raft.term() == position.term()) {
+    } else if (context.raft.isLeader()
+        && context.raft.term() == position.term()
+        && !machine.isBelowServedLevel()) {
       clock = new LeaseClock(context, machine, router::onUnblocked);
       router.use(clock);
     }

@@ -21,7 +21,6 @@ import raftkv.ports.LeaseBook.Lease;
  * </pre>
  *
  * <p>A lease is recorded once, and one small tick per interval counts all recorded leases down.
- * Level 2 has no ticks: there, silent leases take turns in one batch per interval.
  */
 final class SilentLeases {
   private static final long INTERVAL_MILLIS = 2_000;
@@ -56,8 +55,7 @@ final class SilentLeases {
 
   /** A leader that has already outlasted a TTL is stable enough to expire the lease itself. */
   void add(Countdown lease, long nowMillis) {
-    boolean countsDown = lease.recorded && book.hasTicks();
-    if (!countsDown && lease.ttlMillis > nowMillis - beganMillis) {
+    if (!lease.recorded && lease.ttlMillis > nowMillis - beganMillis) {
       lease.recordAtMillis = nowMillis + INTERVAL_MILLIS;
       candidates.add(lease);
     }
@@ -77,7 +75,7 @@ final class SilentLeases {
 
   /** When the next periodic entry is due; {@code Long.MAX_VALUE} if none is needed. */
   long dueMillis() {
-    if (book.hasTicks() && book.silentCount() > 0) {
+    if (book.silentCount() > 0) {
       return dueMillis;
     }
     return candidates.isEmpty()
@@ -108,9 +106,8 @@ final class SilentLeases {
     for (Countdown lease : silent) {
       candidates.remove(lease);
       lease.recorded = true;
-      add(lease, nowMillis);
     }
-    boolean backlog = book.hasTicks() && times.size() == batchSize;
+    boolean backlog = times.size() == batchSize;
     if (due && !backlog) {
       dueMillis = nowMillis + INTERVAL_MILLIS;
     }

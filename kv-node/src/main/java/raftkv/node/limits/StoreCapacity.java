@@ -14,7 +14,7 @@ public record StoreCapacity(NodeContext context, StateMachine machine) {
     return context.config.snapshots().heapBytes();
   }
 
-  /** Below level 3, only this node's heap is known. */
+  /** The smallest heap that a member has reported, or this node's if that is smaller. */
   public long smallestHeap() {
     LimitBook book = machine.limitBook();
     return book == null ? ownHeap() : Math.min(ownHeap(), book.smallestHeap());

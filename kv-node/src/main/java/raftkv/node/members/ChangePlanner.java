@@ -4,23 +4,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.MemberRequest;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.Probe;
-import raftkv.ports.StateMachine;
 import raftkv.ports.Transport;
 import raftkv.raft.ChangeResult;
 import raftkv.raft.Check;
 import raftkv.raft.MemberChange;
-import raftkv.raft.MemberLevel;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
-import raftkv.raft.NodeView;
 
 /**
  * Takes the next step of a request on a confirmed leader. Every attempt starts from the current
@@ -29,19 +24,15 @@ import raftkv.raft.NodeView;
  */
 final class ChangePlanner {
   private final NodeContext context;
-  private final StateMachine machine;
   private final Transport transport;
   private final Vetting vetting;
   private final SoleFounder soleFounder;
-  private final Supplier<String> levelHeldBack;
 
-  ChangePlanner(NodeContext context, NodePorts ports, Supplier<String> levelHeldBack) {
+  ChangePlanner(NodeContext context, NodePorts ports) {
     this.context = context;
-    this.machine = ports.machine();
     this.transport = ports.transport();
-    this.vetting = new Vetting(context, machine);
+    this.vetting = new Vetting(context, ports.machine());
     this.soleFounder = new SoleFounder(context, transport);
-    this.levelHeldBack = levelHeldBack;
   }
 
   Step next(MemberCall call) {
@@ -53,14 +44,6 @@ final class ChangePlanner {
       return change(call, request);
     }
     return new Step.Satisfied(context.self());
-  }
-
-  /** Why this leader would not accept a change now; empty if it would. */
-  String blocker(NodeView view) {
-    if (!FormatLevel.of(machine.level()).changesMembers()) {
-      return levelTooLow().sentence();
-    }
-    return view.changeInProgress() ? "the previous change is not committed yet" : "";
   }
 
   private Step change(MemberCall call, Operation.Change request) {
@@ -131,12 +114,6 @@ final class ChangePlanner {
   }
 
   private Step submit(MemberCall call, MemberChange change, OptionalLong expected, boolean probe) {
-    if (!FormatLevel.of(machine.level()).changesMembers()) {
-      boolean risesSoon =
-          FormatLevel.of(machine.newestLevel()).changesMembers()
-              && (context.doesLevelRise() || levelHeldBack.get().isEmpty());
-      return risesSoon ? new Step.Wait(levelTooLow()) : new Step.Refused(levelTooLow());
-    }
     long index = membership().configurationIndex();
     Step objection = expected.orElse(index) == index ? objection(call, change, probe) : null;
     return objection != null
@@ -185,12 +162,6 @@ final class ChangePlanner {
       return new Step.Wait(MemberRefusals.transferPending(first.successor()));
     }
     return new Step.Wait(MemberRefusals.inProgress());
-  }
-
-  private Refusal levelTooLow() {
-    int lowest =
-        context.raft.memberLevels().stream().mapToInt(MemberLevel::newestLevel).min().orElse(0);
-    return MemberRefusals.levelTooLow(levelHeldBack.get(), lowest);
   }
 
   /** A member's address; null for other nodes. */

@@ -6,7 +6,6 @@ import raftkv.errors.ExitCode;
 import raftkv.errors.Refusal;
 import raftkv.errors.Refusal.Reason;
 import raftkv.node.turn.TextFormat;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.ChangeResult;
 import raftkv.raft.Membership;
 import raftkv.raft.NodeId;
@@ -155,28 +154,6 @@ final class MemberRefusals {
         "the leader must step down before its removal, and node "
             + successor
             + " did not take over in time: repeat the request");
-  }
-
-  /**
-   * Safety rule 13.14.
-   *
-   * @param lowestLevel the newest level that all members support; 0 if one does not respond
-   */
-  static Refusal levelTooLow(String heldBack, int lowestLevel) {
-    String nextStep = "wait for the upgrade, or run kv-cli upgrade finish";
-    if (lowestLevel == 0) {
-      nextStep =
-          "restart the silent member; if it is lost, start a blank, upgraded node under its id";
-    } else if (!FormatLevel.of(lowestLevel).changesMembers()) {
-      nextStep = "upgrade all members first";
-    }
-    return refusal(
-        Reason.LEVEL_TOO_LOW,
-        "membership changes need format level "
-            + FormatLevel.ON_DISK.number()
-            + (heldBack.isEmpty() ? "" : " (" + heldBack + ")")
-            + ": "
-            + nextStep);
   }
 
   static Refusal unreadable() {

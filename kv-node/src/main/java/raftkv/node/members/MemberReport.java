@@ -15,17 +15,17 @@ import raftkv.raft.Obstacle;
 import raftkv.raft.Standing;
 
 /** Describes the members as this node sees them (safety rule 13.22). Used on the loop. */
-record MemberReport(
-    NodeId self, Transport transport, SnapshotSending snapshots, ChangePlanner planner) {
+record MemberReport(NodeId self, Transport transport, SnapshotSending snapshots) {
 
   private static final MemberProgress OF_LEADER = new MemberProgress(0, true, 0, 0, "");
 
   MemberList list(NodeView view) {
     Configuration configuration = view.configuration();
     Map<NodeId, String> startup = transport.startupAddresses();
+    String blocker = view.changeInProgress() ? "the previous change is not committed yet" : "";
     return new MemberList(
         self.equals(view.leader())
-            ? ConfigurationStatus.of(configuration, view.spareVoters(), planner.blocker(view))
+            ? ConfigurationStatus.of(configuration, view.spareVoters(), blocker)
             : ConfigurationStatus.of(configuration, ConfigurationStatus.UNKNOWN, ""),
         configuration.members().stream().map(node -> member(view, startup, node)).toList());
   }

@@ -1,7 +1,6 @@
 package raftkv.node.members;
 
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
@@ -41,21 +40,17 @@ public final class Members {
   private final Suspension suspension;
   private final ForeignDataCheck foreignData;
 
-  /**
-   * @param levelHeldBack why this leader does not raise the level of the state, or empty
-   */
   public Members(
       NodeContext context,
       NodePorts ports,
       Inbox inbox,
       RequestRouters routers,
-      SnapshotSending snapshots,
-      Supplier<String> levelHeldBack) {
-    ChangePlanner planner = new ChangePlanner(context, ports, levelHeldBack);
+      SnapshotSending snapshots) {
+    ChangePlanner planner = new ChangePlanner(context, ports);
     this.context = context;
     this.failures = ports.failures();
     this.updates = new ConfigurationUpdates(context, ports.transport());
-    this.report = new MemberReport(context.self(), ports.transport(), snapshots, planner);
+    this.report = new MemberReport(context.self(), ports.transport(), snapshots);
     this.router = new MemberRouter(context, ports.transport(), routers.reads, planner, report);
     this.transfers = new TransferRouter(context, ports.transport(), routers.transfers, report);
     this.joiner = new Joiner(context, ports);

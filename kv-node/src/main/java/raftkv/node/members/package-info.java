@@ -3,8 +3,7 @@
  * and what a node does once it is no longer listed.
  *
  * <p>The core decides what keeps consensus safe. This package adds what needs the network or the
- * state: probes, the level of the state, heap sizes and id assignment. It does not know gRPC or how
- * addresses are resolved.
+ * state: probes, heap sizes and id assignment. It does not know gRPC or how addresses are resolved.
  */
 @NullMarked
 package raftkv.node.members;

@@ -22,9 +22,9 @@ import raftkv.raft.RaftMessage;
  * which joins the round of its clients' reads if there are any. That read needs both directions of
  * a link to the leader, a quorum behind the leader, and a state that keeps up.
  *
- * <p>The node <i>serves</i> if such a read that began in the last 3 s has completed, and its disk
- * has not kept a write waiting for 3 s. It is <i>ready</i> if it serves, is not draining, and its
- * client port, if it has one, is open.
+ * <p>The node <i>serves</i> if such a read that began in the last 3 s has completed, its disk has
+ * not kept a write waiting for 3 s, and its state has the served level. It is <i>ready</i> if it
+ * serves, is not draining, and its client port, if it has one, is open.
  *
  * <p>Whether it is cut off is another question, which {@link ContactMonitor} answers. Owned by the
  * loop.
@@ -97,7 +97,8 @@ public final class Readiness {
   private boolean serves(long nowNanos) {
     return nowNanos < servesUntilNanos
         && disk.ageNanos() < WINDOW_NANOS
-        && context.state.mayRead(machine.appliedIndex());
+        && context.state.mayRead(machine.appliedIndex())
+        && !machine.isBelowServedLevel();
   }
 
   public NodeStatus.Service status(long nowNanos) {

@@ -5,9 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import raftkv.ports.Budget;
-import raftkv.ports.FormatLevel;
-import raftkv.ports.StateMachine;
-import raftkv.ports.Transport;
 import raftkv.raft.Check;
 import raftkv.raft.NodeId;
 
@@ -18,17 +15,8 @@ final class ForwardedWrites {
 
   private final TreeMap<NodeId, Budget> budgets = new TreeMap<>();
 
-  private final StateMachine machine;
-
-  ForwardedWrites(StateMachine machine) {
-    this.machine = machine;
-  }
-
   boolean hasRoomFor(WriteCall call, NodeId target) {
-    Budget budget = budget(target);
-    return budget.hasRoom(call.command().length())
-        && (budget.count() < Transport.MAX_FORWARDS_BELOW_LEVEL_5
-            || FormatLevel.of(machine.level()).hasWideForwardWindow());
+    return budget(target).hasRoom(call.command().length());
   }
 
   void add(WriteCall call, NodeId target) {

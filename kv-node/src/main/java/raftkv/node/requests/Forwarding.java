@@ -10,7 +10,6 @@ import raftkv.node.contract.RequestDeadline;
 import raftkv.node.requests.WriteCall.State;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.StateMachine.Mark;
 import raftkv.ports.Transport.ForwardRequest;
 import raftkv.ports.Written;
@@ -30,16 +29,13 @@ final class Forwarding {
   private final WriteRouter router;
   private final NodeContext context;
   private final NodePorts ports;
-  private final ForwardedWrites forwarded;
-
-  /** Forwarded writes without an id from level 2 on, and all from level 6 on. */
+  private final ForwardedWrites forwarded = new ForwardedWrites();
   private final MarkedWrites marked;
 
   Forwarding(WriteRouter router, NodeContext context, NodePorts ports, LongSupplier random) {
     this.router = router;
     this.context = context;
     this.ports = ports;
-    this.forwarded = new ForwardedWrites(ports.machine());
     this.marked = new MarkedWrites(random);
   }
 
@@ -47,10 +43,9 @@ final class Forwarding {
     return forwarded.hasRoomFor(call, leader);
   }
 
+  /** Even a write with an id is marked, because this node may apply it first (safety rule 1.8). */
   void forward(WriteCall call, NodeId leader) {
-    boolean mayApplyFirst =
-        FormatLevel.of(ports.machine().level()).allowsOffers() && context.state.mayGiveResults();
-    boolean marks = mayApplyFirst || router.readsOutcomeFromLog(call);
+    boolean marks = context.state.mayGiveResults();
     send(call, leader, marks ? marked.add(call, context.raft.term()) : null);
   }
 
@@ -110,9 +105,7 @@ final class Forwarding {
    */
   private void awaitEntry(WriteCall call) {
     call.becomes(State.WATCHED);
-    if (FormatLevel.of(ports.machine().level()).resendsWrites()) {
-      context.deadlines.at(context.now() + RESEND_NANOS, () -> resend(call));
-    }
+    context.deadlines.at(context.now() + RESEND_NANOS, () -> resend(call));
   }
 
   private void resend(WriteCall call) {

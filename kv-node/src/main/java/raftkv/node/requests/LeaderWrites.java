@@ -59,8 +59,7 @@ final class LeaderWrites {
       return;
     }
     StateMachine.Examined command = ports.machine().examine(call.command());
-    boolean mayHaveRisen = context.doesLevelRise() || !context.raft.hasAppliedFirstEntry();
-    if (command.level() > ports.machine().level() && mayHaveRisen) {
+    if (command.level() > ports.machine().level() && !context.raft.hasAppliedFirstEntry()) {
       // The entry that raises the level may be committed, and not applied here yet (safety rule
       // 5.9).
       router.await(call);

@@ -38,6 +38,10 @@ final class ReadCall extends PendingRequest<Long> {
     return consistency instanceof Stale stale ? stale : null;
   }
 
+  boolean needsHistory() {
+    return request.needsHistory();
+  }
+
   long deadlineNanos() {
     return request.deadlineNanos();
   }

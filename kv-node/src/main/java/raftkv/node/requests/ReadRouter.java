@@ -18,6 +18,7 @@ import raftkv.node.turn.NodeState;
 import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Fence;
+import raftkv.ports.FormatLevel;
 import raftkv.ports.StateMachine;
 import raftkv.raft.Check;
 import raftkv.raft.ReadOutcome;
@@ -30,7 +31,7 @@ import raftkv.raft.ReadResult;
  * entries that were known to be committed are applied again (safety rule 2.3). A node with a
  * partial state treats them as linearizable (2.5), and one that catches up after its start holds
  * them (2.6). If the state may be older than a read allows, that read briefly becomes linearizable
- * (2.4). Owned by the loop.
+ * (2.4). Below the served level, most reads wait for the raise (5.9). Owned by the loop.
  */
 public final class ReadRouter {
   /**
@@ -221,10 +222,28 @@ public final class ReadRouter {
   private void settle(ReadCall call) {
     if (!context.state.mayGiveResults()) {
       refuse(call);
+    } else if (needsRaise(call)) {
+      awaitRaise(call);
     } else if (isFreshEnough(call)) {
       finish(call, Outcome.of(machine.appliedIndex()));
     } else {
       refresh(call);
+    }
+  }
+
+  /** Probes pass, because they tell a node whether it lags or the whole cluster has a low level. */
+  private boolean needsRaise(ReadCall call) {
+    if (call.stale() == null) {
+      return machine.isBelowServedLevel() && call.owner != probes;
+    }
+    return call.needsHistory() && !FormatLevel.of(machine.level()).hasHistory();
+  }
+
+  private void awaitRaise(ReadCall call) {
+    if (context.state.isRaiseOverdue()) {
+      finish(call, Outcome.refused(NodeState.OLD_FORMAT.refusal()));
+    } else {
+      awaitApplied(call, machine.appliedIndex() + 1);
     }
   }
 
@@ -269,12 +288,14 @@ public final class ReadRouter {
 
   private void onDeadline(ReadCall call) {
     IndexWaiters.Place place = call.place();
+    // A stale read that waits for the raise depends on the leader, as a linearizable one does.
+    Stale stale = needsRaise(call) ? null : call.stale();
     if (context.state.mayGiveResults() && place != null) {
-      finish(call, notApplied(call.stale(), place.index()));
-    } else if (context.state.mayGiveResults() && waitsOnlyForFirstContact(call.stale())) {
+      finish(call, notApplied(stale, place.index()));
+    } else if (context.state.mayGiveResults() && waitsOnlyForFirstContact(stale)) {
       finish(call, isFreshEnough(call) ? Outcome.of(machine.appliedIndex()) : tooStale());
     } else {
-      finish(call, Outcome.refused(notConfirmed(call.stale())));
+      finish(call, Outcome.refused(notConfirmed(stale)));
     }
   }
 

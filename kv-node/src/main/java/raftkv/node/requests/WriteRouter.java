@@ -15,10 +15,10 @@ import raftkv.node.requests.WriteCall.State;
 import raftkv.node.turn.DeadlineQueue.Deadline;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
+import raftkv.node.turn.NodeState;
 import raftkv.node.turn.NodeState.Use;
 import raftkv.node.turn.PendingRequests;
 import raftkv.ports.Fence;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.Transport.ForwardRequest;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
@@ -137,8 +137,8 @@ public final class WriteRouter {
   }
 
   private void lead(WriteCall call) {
-    if (context.state.isFenced()) {
-      // Leadership is being transferred to another node.
+    if (context.state.isFenced() || awaitsRaise()) {
+      // Leadership is being transferred to another node, or the level is being raised.
       await(call);
     } else {
       leading.propose(call);
@@ -149,13 +149,24 @@ public final class WriteRouter {
     NodeId leader = context.raft.leader();
     if (call.request.routing() == WriteRequest.Routing.LEADER_ONLY) {
       finish(call, Refusal.notLeader());
-    } else if (leader == null || (call.wasForwarded() && isTooLate(call))) {
+    } else if (context.state.isRaiseOverdue()) {
+      finish(call, NodeState.OLD_FORMAT.refusal());
+    } else if (leader == null || awaitsRaise() || (call.wasForwarded() && isTooLate(call))) {
       await(call);
     } else if (waiting.hasQueued() || !forwarding.hasRoomFor(call, leader)) {
       queue(call);
     } else {
       forwarding.forward(call, leader);
     }
+  }
+
+  /**
+   * Safety rule 5.9. An empty follower forwards: it knows nothing of the cluster's level, and its
+   * snapshot may take minutes to arrive.
+   */
+  private boolean awaitsRaise() {
+    return ports.machine().isBelowServedLevel()
+        && (context.raft.isLeader() || ports.machine().appliedIndex() > 0);
   }
 
   /**
@@ -250,14 +261,13 @@ public final class WriteRouter {
 
   /**
    * Whether this node learns the outcome from its log, instead of calling it unknown. Only for
-   * writes without an id, which must not be sent twice, and only from level 2 on. A fenced replica
-   * must not answer from its own state (safety rule 7.1).
+   * writes without an id, which must not be sent twice. A fenced replica must not answer from its
+   * own state (safety rule 7.1).
    */
   boolean readsOutcomeFromLog(WriteCall call) {
     return !call.request.identified()
         && call.request.routing() == WriteRequest.Routing.ANY
-        && context.state.mayGiveResults()
-        && FormatLevel.of(ports.machine().level()).marksWrites();
+        && context.state.mayGiveResults();
   }
 
   /** Routes a write again that was certainly not applied. */

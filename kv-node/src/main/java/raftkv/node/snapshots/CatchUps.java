@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.NodeId;
 import raftkv.raft.NodeView;
 
@@ -55,9 +54,6 @@ final class CatchUps {
   }
 
   void onSending(NodeId member, long snapshotIndex) {
-    if (!FormatLevel.of(ports.machine().level()).keepsLogOnDisk()) {
-      return;
-    }
     pins.put(member, new Pin(snapshotIndex));
     if (!ticking) {
       periods = 0;

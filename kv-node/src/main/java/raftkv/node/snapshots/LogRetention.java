@@ -7,7 +7,6 @@ import raftkv.errors.StorageFailure;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.SnapshotPolicy;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.SnapshotFile;
 import raftkv.raft.SnapshotMeta;
 
@@ -18,9 +17,6 @@ import raftkv.raft.SnapshotMeta;
 final class LogRetention {
   private static final Logger LOG = LogManager.getLogger("raftkv.node");
   private static final long CHECK_NANOS = 100_000_000L;
-
-  /** While the log has to fit into the heap, its retained part takes at most this fraction. */
-  private static final long RETAINED_PART = 16;
 
   private final NodeContext context;
   private final NodePorts ports;
@@ -79,17 +75,13 @@ final class LogRetention {
     if (hasDamage()) {
       return snapshotIndex;
     }
-    boolean isLong = FormatLevel.of(ports.machine().level()).keepsLogOnDisk();
     long bytes = context.config.log().retainedBytes();
-    if (!isLong) {
-      bytes = Math.min(bytes, context.config.snapshots().heapBytes() / RETAINED_PART);
-    }
     long fileBytes = keptFileBytes(bytes);
     long index =
         Math.max(
             ports.log().indexBefore(snapshotIndex, bytes),
             ports.log().files().baseFor(snapshotIndex, fileBytes));
-    if (!isLong || context.state.isDiskFull()) {
+    if (context.state.isDiskFull()) {
       return index;
     }
     SnapshotFile previous = ports.snapshots().previous();

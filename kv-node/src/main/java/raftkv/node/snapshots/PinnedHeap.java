@@ -61,7 +61,7 @@ final class PinnedHeap {
   }
 
   /** Deleting keys frees no heap while a capture still refers to them. */
-  long stateBytes() {
+  private long stateBytes() {
     return Math.max(machine.heapBytes(), pin == null ? 0 : pin.heapBytes());
   }
 

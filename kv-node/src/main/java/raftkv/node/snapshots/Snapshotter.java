@@ -10,7 +10,6 @@ import raftkv.errors.Refusal;
 import raftkv.errors.Shortage;
 import raftkv.node.contract.SnapshotRequest;
 import raftkv.node.integrity.ReplicaCheck;
-import raftkv.node.turn.LegacySchedule;
 import raftkv.node.turn.NodeContext;
 import raftkv.node.turn.NodePorts;
 import raftkv.node.turn.PendingRequest;
@@ -18,11 +17,9 @@ import raftkv.node.turn.PendingRequests;
 import raftkv.node.turn.SnapshotPolicy;
 import raftkv.node.turn.TextFormat;
 import raftkv.ports.Fence;
-import raftkv.ports.FormatLevel;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotStore.Saved;
 import raftkv.ports.StateCapture;
-import raftkv.raft.Bytes;
 import raftkv.raft.LogEntry;
 import raftkv.raft.LogPosition;
 import raftkv.raft.NodeId;
@@ -116,16 +113,7 @@ public final class Snapshotter {
 
   /** Whether writes have to wait for the next snapshot, because the heap could overflow. */
   public boolean isOverdue() {
-    return heapPressure() > PinnedHeap.HOLD_WRITES;
-  }
-
-  /** The used fraction of the heap that the next snapshot will release. */
-  private double heapPressure() {
-    return writesCheckpoints() ? pinned.pressure() : (double) logBytes() / legacy().overloadBytes();
-  }
-
-  private boolean writesCheckpoints() {
-    return FormatLevel.of(ports.machine().level()).keepsLogOnDisk();
+    return pinned.pressure() > PinnedHeap.HOLD_WRITES;
   }
 
   boolean isSaving() {
@@ -183,9 +171,8 @@ public final class Snapshotter {
   /** Called after each applied entry. */
   void onApplied(LogEntry entry) {
     applied = entry.position();
-    int size = entry.sizeBytes();
-    appliedBytes += writesCheckpoints() ? size : Bytes.heapBytes(size);
-    if (applied.index() % policy().interval() == 0 && isDue()) {
+    appliedBytes += entry.sizeBytes();
+    if (applied.index() % policy().interval() == 0 && growth() >= 1) {
       maybeCapture();
     }
     pinned.checkPause();
@@ -200,17 +187,13 @@ public final class Snapshotter {
         files / policy().checkpointFileBytes(last, rank()));
   }
 
-  private boolean isDue() {
-    return writesCheckpoints() ? growth() >= 1 : legacy().isDue(logBytes(), fileBytes());
-  }
-
   /**
    * Whether a snapshot is due at any index. Necessary if large entries make the next multiple of
    * the interval too far away, or if the last multiples were applied before they were durable on
    * this node.
    */
   private boolean isLate() {
-    return writesCheckpoints() ? growth() >= 1.25 : legacy().isLate(logBytes(), fileBytes());
+    return growth() >= 1.25;
   }
 
   /** The size of the log's files after the last snapshot. */
@@ -232,8 +215,10 @@ public final class Snapshotter {
     maybeSave();
     maybeGiveUp();
     pinned.checkPause();
+    // At the oldest levels, the pressure omits large values although they are on the heap.
     if (saving != null
-        && (heapPressure() > PinnedHeap.HURRY
+        && (pinned.pressure() > PinnedHeap.HURRY
+            || ports.machine().isBelowServedLevel()
             || context.state.isDiskFull()
             || mustReplaceDamage())) {
       ports.snapshots().hurry();
@@ -241,17 +226,8 @@ public final class Snapshotter {
     retention.check();
   }
 
-  private LegacySchedule legacy() {
-    return new LegacySchedule(policy(), newestBytes(), rank(), pinned.stateBytes());
-  }
-
   private SnapshotPolicy policy() {
     return context.config.snapshots();
-  }
-
-  private long newestBytes() {
-    SnapshotFile newest = ports.snapshots().newest();
-    return newest == null ? 0 : newest.sizeBytes();
   }
 
   /**

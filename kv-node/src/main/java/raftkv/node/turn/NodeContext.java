@@ -31,7 +31,6 @@ public final class NodeContext {
   private long nowNanos;
   private long throttledUntilNanos = Long.MIN_VALUE;
   private boolean applyLags;
-  private boolean levelRises;
   private @Nullable ClusterId clusterId;
   private List<NodeId> missingMembers = List.of();
 
@@ -114,15 +113,6 @@ public final class NodeContext {
 
   public void setApplyLags(boolean lags) {
     applyLags = lags;
-  }
-
-  public void setLevelRises(boolean now) {
-    levelRises = now;
-  }
-
-  /** Whether the state is about to get a newer level. */
-  public boolean doesLevelRise() {
-    return levelRises;
   }
 
   /** The cluster id from this node's log, or null while the log does not contain it. */

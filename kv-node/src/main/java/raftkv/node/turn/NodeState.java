@@ -46,6 +46,10 @@ public final class NodeState {
   public static final Condition CATCHING_UP =
       new Condition(Kind.RECOVERING, "catching up with the leader");
 
+  /** The condition of a node that was upgraded before its cluster had reached the served level. */
+  public static final Condition OLD_FORMAT =
+      new Condition(Kind.OLD_FORMAT, "run kv-cli upgrade finish");
+
   /** What a state can obstruct. */
   public enum Use {
     /** Campaigning and leading. */
@@ -93,6 +97,7 @@ public final class NodeState {
   private @Nullable Fence fence;
   private boolean fenceDurable;
   private @Nullable Fence doubt;
+  private boolean isRaiseOverdue;
   private boolean awaitsValues;
   private boolean awaitsSnapshot;
   private CheckpointWait checkpointWait = CheckpointWait.NONE;
@@ -123,6 +128,7 @@ public final class NodeState {
     row(when(() -> fenceDurable, Kind.FENCED), LEAD, SERVE, STATUS, WRITE, READ, HASH);
     row(when(() -> fence != null, Kind.COMPARING), LEAD, SERVE, STATUS, READ, HASH);
     row(when(() -> doubt != null, Kind.DIVERGED), SERVE, STATUS, READ);
+    row(() -> isRaiseOverdue ? OLD_FORMAT : null, STATUS, WRITE, READ);
     row(when(() -> applyStalls, Kind.WAITING_FOR_VALUE), LEAD, STATUS);
     row(() -> awaitsReadIndex ? PARTIAL : null, SERVE, HASH);
     row(when(() -> loadsState, Kind.RECOVERING), LEAD);
@@ -239,6 +245,15 @@ public final class NodeState {
       awaitsReadIndex = false;
       replayTo(index);
     }
+  }
+
+  /** Whether the state is below the served level, and the leader shows no sign of raising it. */
+  public boolean isRaiseOverdue() {
+    return isRaiseOverdue;
+  }
+
+  public void setRaiseOverdue(boolean overdue) {
+    isRaiseOverdue = overdue;
   }
 
   // Divergence.

@@ -4,29 +4,20 @@ import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 
 /**
- * Decides when a node writes a snapshot, and when it refuses writes until there is one. The three
- * log sizes are for the {@link LegacySchedule}; from level 3 on, {@code checkpoints} replaces them
- * (ADR 61). Sizes are in bytes, times in nanoseconds. Log bytes are the size of the entries; the
- * log's files are larger and have their own limits.
+ * Decides when a node writes a snapshot (ADR 61). Sizes are in bytes, times in nanoseconds. Log
+ * bytes are the size of the entries; the log's files are larger and have their own limits.
  *
- * @param minLogBytes a snapshot is due when the log after the last one is half as large as that
- *     snapshot, but at least this large
- * @param maxLogBytes a snapshot is always due above this
- * @param overloadLogBytes above this, writes are refused until a snapshot is written
- * @param minFileBytes a snapshot is also due when the log's files are four times as large as the
- *     due size of entries, but at least this large
- * @param heapBytes the heap for the state, the log, and old entries that a snapshot under way still
+ * @param minFileBytes a snapshot is also due when the log's files reach the due size of entries,
+ *     but at least this size
+ * @param heapBytes the heap for the state, and for old entries that a snapshot under way still
  *     needs
  * @param interval snapshots are taken at multiples of this index, because every replica sends its
  *     state hash there; if that takes too long, at any index
  * @param confirmNanos how long a captured state waits until a majority has the same hash
  * @param retryNanos the time before the next attempt after a failed one
- * @param checkpoints when a snapshot is due from level 3 on
+ * @param checkpoints when a snapshot is due
  */
 public record SnapshotPolicy(
-    long minLogBytes,
-    long maxLogBytes,
-    long overloadLogBytes,
     long minFileBytes,
     long heapBytes,
     long interval,
@@ -52,15 +43,12 @@ public record SnapshotPolicy(
    * the limit does not slow writes down. It is much lower than with rare writes, which have an idle
    * marker each.
    */
-  static final long FILE_FACTOR = 4;
+  private static final long FILE_FACTOR = 4;
 
   /** The documented defaults. */
   public static final SnapshotPolicy DEFAULT =
       new SnapshotPolicy(
-          64L << 20,
-          256L << 20,
-          512L << 20,
-          512L << 20,
+          128L << 20,
           Long.MAX_VALUE,
           1_024,
           2 * SECOND,
@@ -68,43 +56,19 @@ public record SnapshotPolicy(
           new Checkpoints(128L << 20, GROWTH));
 
   public SnapshotPolicy {
-    Check.that(0 < minLogBytes && minLogBytes <= maxLogBytes, "log sizes are a range");
-    Check.that(maxLogBytes <= overloadLogBytes, "a snapshot is due before writes are refused");
     Check.that(interval > 0 && confirmNanos > 0 && retryNanos > 0, "intervals are positive");
   }
 
-  /**
-   * Adapts the policy to a heap size. Below format level 3, the log may take at most a quarter of
-   * the heap. The limits are low enough that even members of the highest rank write a snapshot
-   * before that.
-   */
+  /** The same policy for that heap. */
   public SnapshotPolicy withinHeap(long heapBytes) {
-    long overload = Math.min(overloadLogBytes, MemoryPlan.logInMemory(heapBytes));
-    long max = Math.min(maxLogBytes, overload / 2);
     return new SnapshotPolicy(
-        Math.min(minLogBytes, max),
-        max,
-        overload,
-        minFileBytes,
-        heapBytes,
-        interval,
-        confirmNanos,
-        retryNanos,
-        checkpoints);
+        minFileBytes, heapBytes, interval, confirmNanos, retryNanos, checkpoints);
   }
 
   /** The same policy with a fixed log size at which a snapshot is due. */
   public SnapshotPolicy withLogBytes(long bytes) {
     return new SnapshotPolicy(
-        bytes,
-        bytes,
-        Math.max(2 * bytes, overloadLogBytes),
-        minFileBytes,
-        heapBytes,
-        interval,
-        confirmNanos,
-        retryNanos,
-        new Checkpoints(bytes, 0));
+        minFileBytes, heapBytes, interval, confirmNanos, retryNanos, new Checkpoints(bytes, 0));
   }
 
   /**
@@ -129,7 +93,7 @@ public record SnapshotPolicy(
 
   /** The same for the log's files, which grow a whole segment at a time. */
   public long checkpointFileBytes(long lastBytes, int rank) {
-    return Math.max(minFileBytes / FILE_FACTOR, checkpointBytes(lastBytes, rank));
+    return Math.max(minFileBytes, checkpointBytes(lastBytes, rank));
   }
 
   /** The heap for replaced entries that a capture still refers to. */

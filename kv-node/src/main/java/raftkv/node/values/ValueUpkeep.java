@@ -6,6 +6,7 @@ import raftkv.node.turn.NodePorts;
 import raftkv.ports.DiskBudget;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
+import raftkv.ports.SnapshotFile;
 import raftkv.ports.StateMachine;
 import raftkv.values.ValueCache;
 import raftkv.values.ValueHandle;
@@ -30,6 +31,14 @@ final class ValueUpkeep {
   private final NodePorts ports;
   private final Snapshotter snapshotter;
 
+  /**
+   * The large values of a state from before level 3, which are in no value file. The first
+   * checkpoint from {@link #raisedIndex} on copies them all, so their space stays reserved.
+   */
+  private long unmovedBytes;
+
+  private long raisedIndex;
+
   private long checkNanos = Long.MIN_VALUE;
   private long lastGarbage;
   private int attemptsLeft = ATTEMPTS;
@@ -40,6 +49,7 @@ final class ValueUpkeep {
     this.context = context;
     this.ports = ports;
     this.snapshotter = snapshotter;
+    followRaise();
   }
 
   /** Called at the end of each turn, after watches have read the turn's values. */
@@ -49,14 +59,14 @@ final class ValueUpkeep {
     cache.trim(ports.valueCacheBytes());
     long heapBytes = context.config.snapshots().heapBytes();
     ports.values().limitReadAhead(MemoryPlan.readAhead(heapBytes, ports.machine().heapBytes()));
-    if (FormatLevel.of(ports.machine().level()).storesValuesOnDisk()) {
+    followRaise();
+    if (storesValuesOnDisk()) {
       ports.values().enable();
     }
     if (isReplayed()) {
       StateMachine state = ports.machine();
-      ports
-          .values()
-          .reserve(state.checkpointBytes(), state.storedValueBytes(), state.maxSessionBytes());
+      long checkpointBytes = state.checkpointBytes() + (storesValuesOnDisk() ? unmovedBytes : 0);
+      ports.values().reserve(checkpointBytes, state.storedValueBytes(), state.maxSessionBytes());
     }
     for (int i = 0; i < EVICTIONS_PER_TURN; i++) {
       ValueHandle stored = ports.values().pollStored();
@@ -72,7 +82,27 @@ final class ValueUpkeep {
       checkNanos = context.now() + context.config.snapshots().retryNanos();
       releaseHistory();
       reclaim();
+      if (unmovedBytes > 0 && storesValuesOnDisk()) {
+        snapshotter.wantRewrite();
+      }
     }
+  }
+
+  private void followRaise() {
+    if (!storesValuesOnDisk()) {
+      unmovedBytes = ports.machine().storedValueBytes();
+      raisedIndex = Long.MAX_VALUE;
+    } else if (unmovedBytes > 0) {
+      raisedIndex = Math.min(raisedIndex, ports.machine().appliedIndex());
+      SnapshotFile newest = ports.snapshots().newest();
+      if (newest != null && newest.meta().lastIncluded().index() >= raisedIndex) {
+        unmovedBytes = 0;
+      }
+    }
+  }
+
+  private boolean storesValuesOnDisk() {
+    return FormatLevel.of(ports.machine().level()).storesValuesOnDisk();
   }
 
   /** Applying a command does this too, but a full or idle node applies none. */

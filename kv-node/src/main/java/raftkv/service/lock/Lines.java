@@ -11,7 +11,6 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.ports.EventLoop;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
@@ -155,11 +154,11 @@ final class Lines {
 
   /** Runs the action when {@link #machine} may be read, or else the retry after a pause. */
   void read(Task task, ReadRequest.Consistency consistency, Runnable action, Runnable retry) {
-    service.whenReadable(
-        request(consistency), FormatLevel.HISTORY, retrying(task, none -> {}, retry), action);
+    service.whenReadable(request(consistency), retrying(task, none -> {}, retry), action);
   }
 
   ReadRequest request(ReadRequest.Consistency consistency) {
-    return new ReadRequest(consistency, loop.nowNanos() + RequestDeadline.DEFAULT_NANOS);
+    return new ReadRequest(consistency, loop.nowNanos() + RequestDeadline.DEFAULT_NANOS)
+        .withHistory();
   }
 }

@@ -15,7 +15,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.auth.Permit;
 import raftkv.service.lock.Lines.Task;
@@ -135,7 +134,6 @@ final class WaitingLine implements Task, ChangeFeed.Listener {
       needsLoad = false;
       lines.service.scan(
           lines.request(new ReadRequest.Stale(index, 0)),
-          FormatLevel.HISTORY,
           Permit.PUBLIC,
           lines.retrying(this, this::onLoaded, this::reload),
           lines.machine::appliedIndex,

@@ -13,7 +13,6 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.ports.EventLoop;
-import raftkv.ports.FormatLevel;
 import raftkv.service.Allowance;
 import raftkv.service.LoadedValues;
 import raftkv.service.Responder;
@@ -138,8 +137,8 @@ public final class Subscription extends Subscriber {
 
     private void attempt(long deadlineNanos) {
       covered = waiting.size();
-      ReadRequest read = new ReadRequest(consistency, deadlineNanos);
-      registry.service.read(read, FormatLevel.HISTORY, Permit.PUBLIC, this, machine -> true);
+      ReadRequest read = new ReadRequest(consistency, deadlineNanos).withHistory();
+      registry.service.read(read, Permit.PUBLIC, this, machine -> true);
     }
 
     @Override

@@ -21,7 +21,6 @@ public final class Plan {
   private final List<String> changes = new ArrayList<>();
   private final List<String> lines = new ArrayList<>();
   private final Set<String> accepted;
-  private boolean needsUpgrade;
 
   private Plan(Set<String> accepted) {
     this.accepted = accepted;
@@ -82,11 +81,6 @@ public final class Plan {
     limits.add(option + " " + value);
   }
 
-  /** Notes that a limit needs a newer format level than an imported cluster starts with. */
-  void needUpgrade() {
-    needsUpgrade = true;
-  }
-
   /** Notes what would make the import fail, or break clients. */
   void block(String sentence) {
     blockers.add(sentence);
@@ -112,9 +106,6 @@ public final class Plan {
     comment("", network.numbering() + ".");
     options.forEach((name, value) -> lines.add(name + " = " + value));
     heading("Limits, to set once the cluster runs");
-    if (needsUpgrade) {
-      lines.add("# kv-cli upgrade finish");
-    }
     lines.add(limits.isEmpty() ? "# The defaults." : "# kv-cli limits " + String.join(" ", limits));
     writeSize(snapshot);
     section("Changed behavior and defaults", changes);

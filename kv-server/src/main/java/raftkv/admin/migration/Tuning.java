@@ -34,7 +34,6 @@ record Tuning(EtcdConfig etcd, Plan plan) {
     }
     if (operations > Limit.TXN_OPERATIONS.initial()) {
       plan.limit("--txn-ops", Math.min(operations, most));
-      plan.needUpgrade();
       plan.change(
           "A transaction may have at most 4,032 KiB, and nest 32 levels deep. A node does nothing"
               + " else while it applies one, so above 10,000 operations raise the election"

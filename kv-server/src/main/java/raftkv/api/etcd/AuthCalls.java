@@ -7,7 +7,6 @@ import java.util.function.Function;
 import raftkv.api.Call;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.etcd.AuthDisableRequest;
 import raftkv.proto.etcd.AuthDisableResponse;
 import raftkv.proto.etcd.AuthEnableRequest;
@@ -290,12 +289,10 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
     users.change(change, deadline(), node.call(observer), () -> response.apply(node.header()));
   }
 
-  /** A state below level 3 has no users, and says so. */
   private <A extends MessageLite> void read(
       Permit permit, StreamObserver<A> observer, Function<AuthState, A> response) {
     node.service.read(
         new ReadRequest(new ReadRequest.Linearizable(), deadline()),
-        FormatLevel.BASIC,
         permit,
         node.call(observer),
         machine -> response.apply(machine.auth()));

@@ -12,7 +12,6 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.raft.ClusterId;
 import raftkv.service.Draft;
@@ -95,12 +94,12 @@ final class EtcdNode {
       Permit permit,
       Responder<A> responder,
       KvService.Lookup<A> lookup) {
-    service.read(request(serializable, answerBy), FormatLevel.HISTORY, permit, responder, lookup);
+    service.read(request(serializable, answerBy), permit, responder, lookup);
   }
 
   /** Runs an action once the state machine may be read. */
   void whenReadable(boolean serializable, long answerBy, Responder<?> responder, Runnable action) {
-    service.whenReadable(request(serializable, answerBy), FormatLevel.HISTORY, responder, action);
+    service.whenReadable(request(serializable, answerBy), responder, action);
   }
 
   /** Reads any number of keys. */
@@ -110,18 +109,13 @@ final class EtcdNode {
       Permit permit,
       Responder<A> responder,
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
-    service.fetch(
-        request(serializable, answerBy),
-        FormatLevel.HISTORY,
-        permit,
-        responder,
-        this::header,
-        scan);
+    service.fetch(request(serializable, answerBy), permit, responder, this::header, scan);
   }
 
   static ReadRequest request(boolean serializable, long answerBy) {
     return new ReadRequest(
-        serializable ? new ReadRequest.Stale(0, 0) : new ReadRequest.Linearizable(), answerBy);
+            serializable ? new ReadRequest.Stale(0, 0) : new ReadRequest.Linearizable(), answerBy)
+        .withHistory();
   }
 
   /** Returns the header of a response from the present state. Called on the loop. */

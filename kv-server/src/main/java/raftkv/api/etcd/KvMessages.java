@@ -61,7 +61,7 @@ final class KvMessages {
             request.getMaxModRevision(),
             Math.max(0, request.getMinCreateRevision()),
             request.getMaxCreateRevision());
-    // The largest limit is none. Level 2 would misread it in a transaction.
+    // The largest limit is none.
     long limit = request.getLimit() == Long.MAX_VALUE ? 0 : Math.max(0, request.getLimit());
     return new RangeQuery(keys, limit, order(request), filter, content);
   }

@@ -17,7 +17,6 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.etcd.LeaseGrantRequest;
 import raftkv.proto.etcd.LeaseGrantResponse;
 import raftkv.proto.etcd.LeaseGrpc;
@@ -156,7 +155,6 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     record Captured(LeaseTimeToLiveResponse.Builder response, List<byte[]> keys) {}
     node.service.scan(
         new ReadRequest(new ReadRequest.Stale(0, 0), answerBy),
-        FormatLevel.HISTORY,
         Permit.lease(id, Access.READ),
         call,
         () -> {
@@ -176,7 +174,6 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
     record Captured(ResponseHeader header, CapturedTable.View<Lease> leases) {}
     node.service.scan(
         new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(node.requests.nowNanos())),
-        FormatLevel.HISTORY,
         Permit.ROOT,
         node.call(request, observer),
         () -> new Captured(node.header(), node.machine.leases().capture()),

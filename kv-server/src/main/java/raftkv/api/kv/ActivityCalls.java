@@ -8,7 +8,6 @@ import raftkv.api.Call;
 import raftkv.api.InvalidRequest;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.ClientLoad;
 import raftkv.proto.kv.v1.FolderUsage;
 import raftkv.proto.kv.v1.PrefixLoad;
@@ -50,7 +49,6 @@ final class ActivityCalls {
           int limit = number(request.getLimit(), "limit", DEFAULT_FOLDERS, MAX_FOLDERS);
           data.scan(
               new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-              FormatLevel.BASIC,
               Permit.ROOT,
               call,
               (view, header) ->

@@ -25,7 +25,6 @@ import raftkv.node.contract.Requests;
 import raftkv.node.contract.TransferRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.EventLoop;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.AddMemberRequest;
 import raftkv.proto.kv.v1.AddMemberResponse;
 import raftkv.proto.kv.v1.BackupRequest;
@@ -231,7 +230,6 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     data.service()
         .whenReadable(
             new ReadRequest(new ReadRequest.Linearizable(), Call.answerBy(requests.nowNanos())),
-            FormatLevel.BASIC,
             call,
             () -> requests.status(status -> call.run(() -> call.succeed(limits(status)))));
   }
@@ -262,22 +260,18 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     long deadline = Call.answerBy(requests.nowNanos());
     Supplier<ForgetClientIdsResponse> response =
         () -> ForgetClientIdsResponse.newBuilder().setHeader(data.header()).build();
-    Runnable forget = () -> users.forgetClientIds(deadline, call, response);
-    call.run(() -> data.whenAtLevel(FormatLevel.EVICTED_IDS, deadline, call, forget));
+    call.run(() -> users.forgetClientIds(deadline, call, response));
   }
 
   private <A> void write(
       KvCommand.Operation command, Call<A> call, Function<ResponseHeader, A> response) {
     long deadline = Call.answerBy(requests.nowNanos());
-    Runnable write =
-        () ->
-            data.write(
-                command,
-                WriteRequest.Routing.ANY,
-                deadline,
-                call,
-                (done, header) -> response.apply(header));
-    data.whenAtLevel(FormatLevel.of(command.neededLevel()), deadline, call, write);
+    data.write(
+        command,
+        WriteRequest.Routing.ANY,
+        deadline,
+        call,
+        (done, header) -> response.apply(header));
   }
 
   @Override

@@ -74,11 +74,6 @@ final class CompareAndSetMethod
   }
 
   @Override
-  boolean storesBinaryKey(CompareAndSetRequest request) {
-    return !request.getBytesKey().isValidUtf8();
-  }
-
-  @Override
   Routing routing(CompareAndSetRequest request) {
     return request.getRouting();
   }

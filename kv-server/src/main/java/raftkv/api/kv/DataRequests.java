@@ -14,7 +14,6 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.ResponseHeader;
 import raftkv.service.Draft;
@@ -102,20 +101,6 @@ final class DataRequests {
         result -> response.apply(result, header(result)));
   }
 
-  /** Starts a write if the cluster has this level, and otherwise refuses it. */
-  <A> void whenAtLevel(FormatLevel level, long answerBy, Call<A> call, Runnable write) {
-    if (FormatLevel.of(machine.level()).includes(level)) {
-      write.run();
-      return;
-    }
-    // A node that has just started may not have applied the entry that raised the level.
-    service.whenReadable(
-        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-        level,
-        asWrite(call),
-        () -> call.run(write));
-  }
-
   private ResponseHeader header(KvAnswer answer) {
     ResponseHeader header = header();
     return answer.deduplicated() ? header.toBuilder().setDeduplicated(true).build() : header;
@@ -124,11 +109,7 @@ final class DataRequests {
   /** Looks something up in a linearizable state, for any user. */
   <A> void read(long answerBy, Call<A> call, KvService.Lookup<A> lookup) {
     service.read(
-        new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-        FormatLevel.BASIC,
-        Permit.USER,
-        call,
-        lookup);
+        new ReadRequest(new ReadRequest.Linearizable(), answerBy), Permit.USER, call, lookup);
   }
 
   /**
@@ -148,23 +129,22 @@ final class DataRequests {
     ReadRequest.Consistency consistency = RequestFields.consistency(options);
     Permit permit = Permit.read(keys);
     if (atIndex == 0) {
-      scan(new ReadRequest(consistency, answerBy), FormatLevel.BASIC, permit, call, scan);
+      scan(new ReadRequest(consistency, answerBy), permit, call, scan);
       return;
     }
     ReadRequest.Stale past =
         consistency instanceof ReadRequest.Stale stale
             ? new ReadRequest.Stale(Math.max(atIndex, stale.minIndex()), stale.maxStalenessNanos())
             : new ReadRequest.Stale(atIndex, 0);
-    scan(new ReadRequest(past, answerBy), FormatLevel.HISTORY, permit, call, scan);
+    scan(new ReadRequest(past, answerBy).withHistory(), permit, call, scan);
   }
 
   <A> void scan(
       ReadRequest request,
-      FormatLevel level,
       Permit permit,
       Call<A> call,
       KvService.Scan<ResponseHeader, Draft<A>> scan) {
-    service.fetch(request, level, permit, call, this::header, scan);
+    service.fetch(request, permit, call, this::header, scan);
   }
 
   /** The keys of a lease in the state that the header names. */
@@ -174,7 +154,6 @@ final class DataRequests {
   <A> void scanKeysOf(long lease, long answerBy, Call<A> call, KvService.Scan<LeaseKeys, A> scan) {
     service.scan(
         new ReadRequest(new ReadRequest.Stale(0, 0), answerBy),
-        FormatLevel.HISTORY,
         Permit.lease(lease, Access.READ),
         call,
         () -> new LeaseKeys(header(), machine.leases().keysOf(lease)),

@@ -34,7 +34,7 @@ final class DeleteMethod extends WriteMethod<DeleteRequest, Delete.Done, DeleteR
         identity,
         key,
         request.hasExpectedModIndex() ? request.getExpectedModIndex() : Delete.ANY,
-        request.getOmitEntry() && fields.level().budgetsSessions());
+        request.getOmitEntry());
   }
 
   @Override

@@ -6,7 +6,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import raftkv.api.InvalidRequest;
 import raftkv.node.contract.NodeStatus;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.Limits;
 import raftkv.proto.kv.v1.Usage;
@@ -44,10 +43,7 @@ final class LimitMessages {
         .onlineLimits()
         .values()
         .forEach((limit, value) -> message.setField(field(limit), value));
-    if (FormatLevel.of(machine.level()).hasLargeTxns()) {
-      message.setMaxTxnOperations(machine.limits().maxBatchOperations());
-    }
-    return message.build();
+    return message.setMaxTxnOperations(machine.limits().maxBatchOperations()).build();
   }
 
   private static FieldDescriptor field(Limit limit) {

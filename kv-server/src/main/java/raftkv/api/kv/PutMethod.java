@@ -67,11 +67,6 @@ final class PutMethod extends WriteMethod<PutRequest, Put.Done, PutResponse> {
   }
 
   @Override
-  boolean storesBinaryKey(PutRequest request) {
-    return !request.getBytesKey().isValidUtf8();
-  }
-
-  @Override
   Routing routing(PutRequest request) {
     return request.getRouting();
   }

@@ -8,7 +8,6 @@ import raftkv.api.InvalidRequest;
 import raftkv.net.inbound.ReceivedBytes;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.Routing;
 import raftkv.raft.Bytes;
@@ -34,10 +33,6 @@ final class RequestFields {
 
   RequestFields(KvStateMachine machine) {
     this.machine = machine;
-  }
-
-  FormatLevel level() {
-    return FormatLevel.of(machine.level());
   }
 
   static WriteRequest.Routing routing(Routing routing) {

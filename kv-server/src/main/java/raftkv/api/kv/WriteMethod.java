@@ -4,7 +4,6 @@ import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import raftkv.api.Call;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.proto.kv.v1.GetRequestOutcomeResponse;
 import raftkv.proto.kv.v1.PipelineCall;
 import raftkv.proto.kv.v1.ResponseHeader;
@@ -45,20 +44,7 @@ abstract class WriteMethod<Q extends MessageLite, R extends KvAnswer.Result, A e
 
   @Override
   void begin(Q request, DataRequests data, long answerBy, Call<A> call) {
-    KvCommand command = command(request, data.fields());
-    if (storesBinaryKey(request)) {
-      // Keys that are not UTF-8 need level 2.
-      data.fields().checkSize(request);
-      data.whenAtLevel(
-          FormatLevel.HISTORY, answerBy, call, () -> write(command, request, data, answerBy, call));
-    } else {
-      write(command, request, data, answerBy, call);
-    }
-  }
-
-  /** Whether the request can create a key that is not UTF-8, with a command of level 1. */
-  boolean storesBinaryKey(Q request) {
-    return false;
+    write(command(request, data.fields()), request, data, answerBy, call);
   }
 
   final void write(KvCommand command, Q request, DataRequests data, long answerBy, Call<A> call) {

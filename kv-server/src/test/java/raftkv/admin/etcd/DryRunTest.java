@@ -120,7 +120,7 @@ final class DryRunTest extends DryRunFixture {
       textBlock =
           """
           --max-txn-ops 128                         | # The defaults.
-          --max-txn-ops 129                         | # kv-cli upgrade finish
+          --max-txn-ops 129                         | # kv-cli limits --txn-ops 129
           --max-txn-ops 65536                       | # kv-cli limits --txn-ops 65536
           --quota-backend-bytes 8589934592          | # kv-cli limits --data-quota 8589934592
           --quota-backend-bytes -1                  | # The defaults.

@@ -24,6 +24,7 @@ import raftkv.simulation.findings.Violation;
 import raftkv.simulation.findings.Violations;
 import raftkv.simulation.net.Launch;
 import raftkv.simulation.net.NetworkFaults;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.net.SimNetwork;
 import raftkv.simulation.node.NodeEnvironment;
 import raftkv.simulation.node.NodeTuning;
@@ -111,7 +112,7 @@ public final class BusyCluster {
     int newest = FormatLevel.NEWEST.number();
     for (int node = 1; node <= NODES; node++) {
       cluster.kill(node);
-      cluster.start(node, newest);
+      cluster.start(node, Program.CURRENT);
     }
     cluster.runUntil(() -> cluster.nodes.stream().allMatch(node -> node.level() == newest));
     cluster.runFor(Timeline.SECOND);
@@ -152,9 +153,9 @@ public final class BusyCluster {
     nodes.get(node - 1).wipe();
   }
 
-  /** Starts a killed node with a program that knows the levels of the state up to that one. */
-  public void start(int node, int newestLevel) {
-    nodes.get(node - 1).installProgram(newestLevel);
+  /** Starts a killed node with that program. */
+  public void start(int node, Program program) {
+    nodes.get(node - 1).installProgram(program);
     nodes.get(node - 1).start();
   }
 

@@ -7,6 +7,7 @@ import raftkv.node.contract.WriteRequest;
 import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.simulation.findings.Violation;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.time.Timeline;
 import raftkv.state.model.CommandCodec;
 import raftkv.state.model.GrantLease;
@@ -75,6 +76,6 @@ public final class RestartedFollowerCheck {
 
   private void restart(int node) {
     cluster.kill(node);
-    cluster.start(node, FormatLevel.NEWEST.number());
+    cluster.start(node, Program.CURRENT);
   }
 }

@@ -17,7 +17,6 @@ import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.Allowance;
@@ -159,7 +158,6 @@ public final class ClientNetwork {
             served ->
                 served.service.read(
                     new ReadRequest(consistency, served.answerBy()),
-                    FormatLevel.BASIC,
                     Permit.PUBLIC,
                     served,
                     machine -> served.answered(lookup.read(machine))));
@@ -169,22 +167,22 @@ public final class ClientNetwork {
   <A> void scan(
       int endpoint,
       ReadRequest.Consistency consistency,
-      FormatLevel level,
+      boolean needsHistory,
       KvService.Scan<Integer, Draft<A>> scan,
       long timeoutNanos,
       Consumer<Reply> to) {
     SimNode node = nodes.get(endpoint);
     new Call(node, to, timeoutNanos)
         .deliver(
-            served ->
-                served.service.fetch(
-                    new ReadRequest(consistency, served.answerBy()),
-                    level,
-                    Permit.PUBLIC,
-                    served,
-                    () -> served.answered(node.machine().leases().count()),
-                    (view, header) ->
-                        scan.read(view, (Integer) header.result()).map(header::with)));
+            served -> {
+              ReadRequest request = new ReadRequest(consistency, served.answerBy());
+              served.service.fetch(
+                  needsHistory ? request.withHistory() : request,
+                  Permit.PUBLIC,
+                  served,
+                  () -> served.answered(node.machine().leases().count()),
+                  (view, header) -> scan.read(view, (Integer) header.result()).map(header::with));
+            });
   }
 
   /** Sends a user's read of a range. The result is the number of keys. */
@@ -200,7 +198,6 @@ public final class ClientNetwork {
             served ->
                 served.service.scan(
                     new ReadRequest(consistency, served.answerBy()),
-                    FormatLevel.BASIC,
                     Permit.read(range),
                     served,
                     () -> served.answered(0L),

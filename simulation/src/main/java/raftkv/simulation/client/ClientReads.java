@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.raft.NodeId;
 import raftkv.simulation.findings.EventCounts;
@@ -101,7 +100,7 @@ final class ClientReads {
           .scan(
               to,
               consistency(),
-              FormatLevel.BASIC,
+              /* needsHistory= */ false,
               (view, leases) -> Serialized.draft(view.range(query, 0)).map(Seen::new),
               timeoutNanos,
               answer -> reply.accept(to, answer));

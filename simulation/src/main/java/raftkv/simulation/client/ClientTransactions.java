@@ -7,7 +7,6 @@ import java.util.function.Consumer;
 import raftkv.client.session.RequestKind;
 import raftkv.client.session.Step;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.service.Draft;
 import raftkv.service.KvService;
@@ -314,7 +313,7 @@ final class ClientTransactions {
           .scan(
               to,
               question.consistency,
-              FormatLevel.HISTORY,
+              /* needsHistory= */ true,
               question.view,
               timeoutNanos,
               answer -> reply.accept(to, answer));

@@ -3,7 +3,6 @@ package raftkv.simulation.client;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Bytes;
 import raftkv.simulation.node.SimNode;
 import raftkv.simulation.time.Timeline;
@@ -43,7 +42,7 @@ public final class DirectClient {
     network.scan(
         node.id().value() - 1,
         new ReadRequest.Linearizable(),
-        FormatLevel.BASIC,
+        /* needsHistory= */ false,
         (view, leases) -> Serialized.draft(view.range(RangeQuery.all(KeyRange.only(key)), 0)),
         TIMEOUT_NANOS,
         reply -> done.accept(resultOf(reply)));

@@ -6,7 +6,6 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import raftkv.boot.RequestLayer;
 import raftkv.node.contract.ReadRequest;
-import raftkv.ports.FormatLevel;
 import raftkv.raft.Xoshiro256;
 import raftkv.service.Callbacks;
 import raftkv.service.KvService;
@@ -78,7 +77,7 @@ public final class LockNodes {
       send(
           () ->
               service.whenReadable(
-                  new ReadRequest(consistency, deadline()), FormatLevel.HISTORY, silent, action));
+                  new ReadRequest(consistency, deadline()).withHistory(), silent, action));
     }
 
     /** Responses may overtake each other, as those of different streams do. */

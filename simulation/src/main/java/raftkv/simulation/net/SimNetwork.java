@@ -65,14 +65,10 @@ public final class SimNetwork {
     return faults;
   }
 
-  /**
-   * Creates the transport for one run of a node.
-   *
-   * @param newestLevel the newest level of the state that its program knows
-   */
+  /** Creates the transport for one run of a node. */
   public Transport connect(
-      NodeId node, Launch launch, int newestLevel, ProcessLifetime lifetime, SimEventLoop loop) {
-    return new SimTransport(this, node, launch, newestLevel, lifetime, loop);
+      NodeId node, Launch launch, Program program, ProcessLifetime lifetime, SimEventLoop loop) {
+    return new SimTransport(this, node, launch, program, lifetime, loop);
   }
 
   /** Shows the listener each command that a node forwards. */

@@ -46,10 +46,11 @@ final class SimTransport implements Transport {
   private final List<SnapshotStream> streams = new ArrayList<>();
   private @Nullable Receiver receiver;
 
-  /** The newest level that this node's program knows, and the level of its data. */
-  private final int newestLevel;
+  private final Program program;
 
+  /** The level of this node's data. */
   private int level = 1;
+
   private @Nullable ClusterId clusterId;
   private Incarnation incarnation = Incarnation.NONE;
 
@@ -57,12 +58,12 @@ final class SimTransport implements Transport {
       SimNetwork network,
       NodeId self,
       Launch launch,
-      int newestLevel,
+      Program program,
       ProcessLifetime lifetime,
       SimEventLoop loop) {
     this.network = network;
     this.self = self;
-    this.newestLevel = newestLevel;
+    this.program = program;
     this.lifetime = lifetime;
     this.loop = loop;
     this.address = launch.address();
@@ -89,7 +90,7 @@ final class SimTransport implements Transport {
   }
 
   Probe describe() {
-    return new Probe.Answered(self, clusterId, incarnation, HEAP_BYTES, newestLevel);
+    return new Probe.Answered(self, clusterId, incarnation, HEAP_BYTES, program.newestLevel());
   }
 
   /** Whether this process would dial the address at which that one listens. */
@@ -221,9 +222,11 @@ final class SimTransport implements Transport {
     network.timeline().after(0, () -> network.checkLevels(this));
   }
 
-  /** Whether this node's program knows the level of the other's data. */
+  /**
+   * Whether this node's program knows the level of the other's data, and the one that it serves.
+   */
   boolean canRead(SimTransport other) {
-    return other.level <= newestLevel;
+    return Math.max(other.level, other.program.servedLevel()) <= program.newestLevel();
   }
 
   @Override

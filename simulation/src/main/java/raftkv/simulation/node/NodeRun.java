@@ -28,6 +28,7 @@ import raftkv.ports.Worker;
 import raftkv.raft.DurableState;
 import raftkv.raft.Incarnation;
 import raftkv.raft.Xoshiro256;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.time.HungCall;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
@@ -52,7 +53,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
   private final SimEventLoop loop;
   private final long seed;
   private final RandomGenerator random;
-  private final int newestLevel;
+  private final Program program;
   private final Listener listener;
   private final HeapChecker heap;
   private final Map<Job, List<SimThread>> threads = new EnumMap<>(Job.class);
@@ -77,24 +78,20 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
     void fails(NodeFailure failure);
   }
 
-  /**
-   * A process that has not begun yet.
-   *
-   * @param newestLevel the newest level that its program knows
-   */
+  /** A process that has not begun yet. */
   NodeRun(
       NodeEnvironment environment,
       ProcessLifetime lifetime,
       SimEventLoop loop,
       long seed,
-      int newestLevel,
+      Program program,
       Listener listener) {
     this.environment = environment;
     this.lifetime = lifetime;
     this.loop = loop;
     this.seed = seed;
     this.random = new Xoshiro256(seed);
-    this.newestLevel = newestLevel;
+    this.program = program;
     this.listener = listener;
     this.heap = new HeapChecker(environment);
     for (Job job : Job.values()) {
@@ -169,7 +166,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
     transport =
         environment
             .network()
-            .connect(environment.id(), environment.launch(), newestLevel, lifetime, loop);
+            .connect(environment.id(), environment.launch(), program, lifetime, loop);
     return this;
   }
 
@@ -274,7 +271,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
 
   @Override
   public StateMachine machine(KvStateMachine machine) {
-    observedMachine = new ObservedStateMachine(machine, newestLevel, environment, heap);
+    observedMachine = new ObservedStateMachine(machine, program, environment, heap);
     return observedMachine;
   }
 

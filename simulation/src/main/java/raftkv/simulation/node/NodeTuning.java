@@ -41,7 +41,6 @@ public record NodeTuning(
     boolean startsCold,
     Pressure pressure,
     long heapBytes) {
-  private static final long OVERLOAD_BYTES = 512L << 20;
   private static final long MIN_SEGMENTS = 16;
   private static final int BATCH_BYTES = 8 << 10;
 
@@ -99,10 +98,7 @@ public record NodeTuning(
         .withLog(new LogPolicy(retainedBytes, 4 * MIN_SEGMENTS * segmentBytes))
         .withSnapshots(
             new SnapshotPolicy(
-                snapshotLogBytes,
-                2 * snapshotLogBytes,
-                OVERLOAD_BYTES,
-                MIN_SEGMENTS * segmentBytes,
+                MIN_SEGMENTS * segmentBytes / 4,
                 heapBytes,
                 snapshotInterval,
                 SnapshotPolicy.DEFAULT.confirmNanos(),

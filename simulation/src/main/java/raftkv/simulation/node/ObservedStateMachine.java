@@ -19,6 +19,7 @@ import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogEntry;
 import raftkv.raft.NodeId;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.values.ValueChecker;
 import raftkv.state.KvStateMachine;
 import raftkv.state.model.CommandCodec;
@@ -31,25 +32,19 @@ import raftkv.values.ValuesNotLoaded;
 
 /** Reports what the production state machine applies, and can flip a bit of its memory. */
 final class ObservedStateMachine implements StateMachine {
-  private static final long HISTORY_BYTES = 1 << 20;
 
   private final KvStateMachine machine;
-  private final int newestLevel;
+  private final Program program;
   private final NodeId node;
   private final PortObserver observer;
   private final ValueChecker values;
   private final HeapChecker heap;
   private boolean flipPending;
 
-  /**
-   * Observes the state machine of a node.
-   *
-   * @param newestLevel the newest level that the node's program knows
-   */
   ObservedStateMachine(
-      KvStateMachine machine, int newestLevel, NodeEnvironment environment, HeapChecker heap) {
+      KvStateMachine machine, Program program, NodeEnvironment environment, HeapChecker heap) {
     this.machine = machine;
-    this.newestLevel = newestLevel;
+    this.program = program;
     this.node = environment.id();
     this.observer = environment.observer();
     this.values = environment.values();
@@ -77,7 +72,7 @@ final class ObservedStateMachine implements StateMachine {
   @Override
   public Bytes apply(LogEntry entry) {
     boolean isNewer =
-        entry.kind() == EntryKind.COMMAND && levelRaisedBy(entry.body()) > newestLevel;
+        entry.kind() == EntryKind.COMMAND && levelRaisedBy(entry.body()) > newestLevel();
     if (isNewer) {
       throw new StorageFailure(ExitCode.NEWER_FORMAT, "entry " + entry + " is of a newer version");
     }
@@ -160,12 +155,17 @@ final class ObservedStateMachine implements StateMachine {
 
   @Override
   public int newestLevel() {
-    return newestLevel;
+    return program.newestLevel();
+  }
+
+  @Override
+  public int servedLevel() {
+    return program.servedLevel();
   }
 
   @Override
   public Bytes raiseCommand(int level) {
-    return CommandCodec.encode(RaiseLevel.withDefaults(level, HISTORY_BYTES));
+    return CommandCodec.encode(new RaiseLevel(level, program.limits()));
   }
 
   @Override

@@ -35,28 +35,14 @@ public record Pressure(
           Long.MAX_VALUE,
           Long.MAX_VALUE);
 
-  /**
-   * Lowers each limit in some of the seeds: none at level 1, those of the request layer from level
-   * 2 on, and all at level 3.
-   */
-  public static Pressure draw(RandomGenerator random, int level) {
-    if (level == 1) {
-      return NONE;
-    }
+  /** Lowers each limit in some of the seeds. */
+  public static Pressure draw(RandomGenerator random) {
     RequestLayer.Limits requests =
         NONE.requests
             .withOutbound(outbound(random))
             .withWrites(writes(random))
             .withReadWorkPerTurn(sometimes(random, 1, 16, (int) KvService.READ_WORK_PER_TURN))
             .withWatches(watches(powerOfTwo(random, 8, 15), powerOfTwo(random, 4, 14)));
-    if (level == 2) {
-      return new Pressure(
-          NONE.commandBytes,
-          NONE.uncommittedEntries,
-          requests,
-          NONE.cachedLogBytes,
-          NONE.pinnedBytes);
-    }
     return new Pressure(
         sometimes(random, 200, 600, NONE.commandBytes),
         sometimes(random, 4, 16, NONE.uncommittedEntries),

@@ -11,6 +11,7 @@ import raftkv.raft.NodeId;
 import raftkv.service.OutboundBudget;
 import raftkv.simulation.disk.SimDisk;
 import raftkv.simulation.net.Launch;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.time.ProcessLifetime;
 import raftkv.simulation.time.SimEventLoop;
 import raftkv.simulation.values.ValueChecker;
@@ -38,7 +39,7 @@ public final class SimNode {
   private @Nullable NodeFailure exit;
   private boolean served;
   private int starts;
-  private int newestLevel = 1;
+  private Program program = Program.serving(1);
 
   /**
    * A machine on which no process runs yet.
@@ -107,9 +108,9 @@ public final class SimNode {
     return starts;
   }
 
-  /** From the next start on, the node's program knows the levels of the state up to that one. */
-  public void installProgram(int knownLevel) {
-    newestLevel = knownLevel;
+  /** The node runs this program from its next start on. */
+  public void installProgram(Program next) {
+    program = next;
   }
 
   /** The options of the next process. */
@@ -136,7 +137,7 @@ public final class SimNode {
     lifetime = begun;
     SimEventLoop begunLoop = new SimEventLoop(environment.timeline(), begun, drift);
     loop = begunLoop;
-    new NodeRun(environment, begun, begunLoop, seed + starts, newestLevel, new StartProgress(begun))
+    new NodeRun(environment, begun, begunLoop, seed + starts, program, new StartProgress(begun))
         .begin();
   }
 

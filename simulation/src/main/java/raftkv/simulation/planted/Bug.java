@@ -28,9 +28,8 @@ import raftkv.simulation.Scenario;
  * @param breaks whether the bug breaks safety or only liveness
  * @param rule the broken safety rule, or the section of the paper or the thesis
  * @param checkers the checkers that may detect it first, or empty if any may
- * @param scenario the newest format level. A line such as {@code level: 2, because ...} chooses an
- *     older one, and must give the reason. {@code members: true} adds membership changes, {@code
- *     users: true} adds users, and {@code recovery: true} plays recovery episodes
+ * @param scenario {@code members: true} adds membership changes, {@code users: true} adds users,
+ *     and {@code recovery: true} plays recovery episodes
  * @param words describes the mistake
  * @param test {@code Class#method} of the test that catches a bug which is too rare for the
  *     simulator, or empty

@@ -4,15 +4,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import raftkv.ports.FormatLevel;
 import raftkv.simulation.Scenario;
 
 /** Parses the file of a {@link Bug}. */
 final class BugParser {
   private static final Pattern FIELD = Pattern.compile("[a-z]+: ");
-  private static final Pattern LEVEL = Pattern.compile("([1-9][0-9]?), because .+");
 
   private final String name;
   private final List<String> lines;
@@ -22,7 +19,6 @@ final class BugParser {
   private String rule = "";
   private String test = "";
   private List<String> checkers = List.of();
-  private int level = FormatLevel.NEWEST.number();
   private boolean members;
   private boolean users;
   private boolean recovery;
@@ -47,7 +43,7 @@ final class BugParser {
         breaks,
         rule,
         checkers,
-        new Scenario(level, members, users, recovery),
+        new Scenario(members, users, recovery),
         words.toString(),
         test,
         List.copyOf(changes));
@@ -66,7 +62,6 @@ final class BugParser {
       case "rule" -> rule = value;
       case "test" -> test = value;
       case "checker" -> checkers = List.of(value.split(", ", -1));
-      case "level" -> level = olderLevel(value);
       case "members" -> members = Boolean.parseBoolean(value);
       case "users" -> users = Boolean.parseBoolean(value);
       case "recovery" -> recovery = Boolean.parseBoolean(value);
@@ -80,16 +75,6 @@ final class BugParser {
       throw new IllegalArgumentException(name + ": unknown field in the line '" + line + "'");
     }
     words.append(words.isEmpty() || line.isBlank() ? "" : " ").append(line.strip());
-  }
-
-  /** A file that named the newest level would be left behind by the next one. */
-  private int olderLevel(String value) {
-    Matcher matcher = LEVEL.matcher(value);
-    if (!matcher.matches() || Integer.parseInt(matcher.group(1)) >= FormatLevel.NEWEST.number()) {
-      throw new IllegalArgumentException(
-          name + ": name only an older level, with a reason: 'level: 2, because ...'");
-    }
-    return Integer.parseInt(matcher.group(1));
   }
 
   /**

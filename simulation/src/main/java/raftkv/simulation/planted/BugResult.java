@@ -31,7 +31,7 @@ record BugResult(Bug bug, long firstSeed, long lastSeed, @Nullable String failur
       String control = withoutBug.apply(seed);
       if (control != null) {
         throw new IllegalStateException(
-            "seed %d %s fails without %s: %s".formatted(seed, bug.scenario(), bug.name(), control));
+            "seed %d%s fails without %s: %s".formatted(seed, bug.scenario(), bug.name(), control));
       }
       return new BugResult(bug, first, seed, failure);
     }

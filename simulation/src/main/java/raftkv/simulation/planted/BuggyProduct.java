@@ -105,8 +105,7 @@ final class BuggyProduct implements AutoCloseable {
           loader,
           loader
               .loadClass(SeedRun.class.getName())
-              .getMethod(
-                  "run", int.class, boolean.class, boolean.class, boolean.class, long.class));
+              .getMethod("run", boolean.class, boolean.class, boolean.class, long.class));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("could not load the changed product", e);
     }
@@ -138,7 +137,6 @@ final class BuggyProduct implements AutoCloseable {
       return (String)
           trial.invoke(
               null,
-              scenario.level(),
               scenario.changesMembers(),
               scenario.hasUsers(),
               scenario.drillsRecovery(),

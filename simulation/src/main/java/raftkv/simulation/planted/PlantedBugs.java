@@ -149,11 +149,7 @@ public final class PlantedBugs {
     }
     String failure =
         SeedRun.run(
-            scenario.level(),
-            scenario.changesMembers(),
-            scenario.hasUsers(),
-            scenario.drillsRecovery(),
-            seed);
+            scenario.changesMembers(), scenario.hasUsers(), scenario.drillsRecovery(), seed);
     if (failure == null) {
       passedControls.add(trial);
     }

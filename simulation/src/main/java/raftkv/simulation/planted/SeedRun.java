@@ -55,10 +55,10 @@ public final class SeedRun {
 
   /** Returns the failure that the checkers found, or null. */
   public static @Nullable String run(
-      int level, boolean changesMembers, boolean hasUsers, boolean drillsRecovery, long seed) {
-    Scenario scenario = new Scenario(level, changesMembers, hasUsers, drillsRecovery);
+      boolean changesMembers, boolean hasUsers, boolean drillsRecovery, long seed) {
+    Scenario scenario = new Scenario(changesMembers, hasUsers, drillsRecovery);
     RunResult result = new SimWorld(seed, scenario, RunLimits.NONE, null).run();
-    boolean isStandard = scenario.equals(Scenario.ofLevel(level));
+    boolean isStandard = scenario.equals(Scenario.STANDARD);
     return result.isGood() && isStandard ? runScripts(seed) : result.failure();
   }
 

@@ -4,12 +4,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import raftkv.simulation.busy.BusyCluster;
 import raftkv.simulation.findings.Violation;
+import raftkv.simulation.net.Program;
 import raftkv.simulation.time.Timeline;
 
 /**
  * Replaces the nodes of a cluster one at a time, with second thoughts and restarts in between, and
- * checks when the state gets its new level. Then an old program comes back on an empty volume. Each
- * standard seed for a planted bug includes this check.
+ * checks when the state gets its new level. Then an old program comes back on an empty volume.
+ * Levels 1 and 2 stand for the served level and a future one. Each standard seed for a planted bug
+ * includes this check.
  */
 public final class UpgradeCheck {
   private static final String CHECKER = "upgrade: ";
@@ -70,7 +72,7 @@ public final class UpgradeCheck {
 
   private void start(int node, int newestLevel) {
     programs[node] = newestLevel;
-    cluster.start(node, newestLevel);
+    cluster.start(node, Program.of(OLD, newestLevel));
   }
 
   /**

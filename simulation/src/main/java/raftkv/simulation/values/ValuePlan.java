@@ -11,7 +11,7 @@ import raftkv.raft.Xoshiro256;
  * @param cacheBytes the size of the value cache
  * @param fileBytes the size of new value files
  * @param openFiles how many value files stay open
- * @param firstLevel the level at which the cluster starts, before a rolling upgrade
+ * @param firstLevel the level at which the cluster starts, before an upgrade
  */
 public record ValuePlan(
     int largeRate, long cacheBytes, int fileBytes, int openFiles, int firstLevel) {
@@ -20,16 +20,16 @@ public record ValuePlan(
     return new ValuePlan(0, 0, 64 << 10, 16, level);
   }
 
-  /** Draws the plan of a seed that ends at the given level. */
-  public static ValuePlan draw(RandomGenerator random, int level) {
-    return !FormatLevel.of(level).storesValuesOnDisk()
-        ? inMemory(level)
-        : new ValuePlan(
-            oneOf(random, 10, 25, 50),
-            oneOf(random, 0, 0, 2 << 10, 16 << 10, 1 << 20),
-            oneOf(random, 4 << 10, 16 << 10, 64 << 10),
-            oneOf(random, 0, 2, 64),
-            oneOf(random, 1, 2, level, level, level, level, 3, Math.max(3, level - 1)));
+  /** Draws the plan of a seed. Half of all seeds start at an old level. */
+  public static ValuePlan draw(RandomGenerator random, boolean changesMembers) {
+    int served = FormatLevel.SERVED.number();
+    int lowest = changesMembers ? FormatLevel.ON_DISK.number() : 1;
+    return new ValuePlan(
+        oneOf(random, 10, 25, 50),
+        oneOf(random, 0, 0, 2 << 10, 16 << 10, 1 << 20),
+        oneOf(random, 4 << 10, 16 << 10, 64 << 10),
+        oneOf(random, 0, 2, 64),
+        Math.max(lowest, oneOf(random, 1, 2, served, served, served, served, 3, served - 1)));
   }
 
   private static int oneOf(RandomGenerator random, int... choices) {

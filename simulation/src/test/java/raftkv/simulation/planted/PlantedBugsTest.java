@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import raftkv.ports.FormatLevel;
 import raftkv.simulation.Scenario;
 
 /**
@@ -102,7 +101,7 @@ class PlantedBugsTest {
         """);
 
     try (BuggyProduct planted = BuggyProduct.of(Bug.readAll(scratch).get(0), ROOT, scratch)) {
-      assertThatThrownBy(() -> planted.run(Scenario.ofLevel(1), 1))
+      assertThatThrownBy(() -> planted.run(Scenario.STANDARD, 1))
           .hasMessage("cannot run seed 1: java.lang.OutOfMemoryError: Metaspace");
     }
   }
@@ -148,18 +147,7 @@ class PlantedBugsTest {
   }
 
   @Test
-  void bugRunsAtTheNewestLevelUnlessItGivesAReason() {
-    assertThat(bug("a").scenario()).isEqualTo(Scenario.ofLevel(FormatLevel.NEWEST.number()));
-    assertThat(bug("a", "level: 2, because only it has the code").scenario())
-        .isEqualTo(Scenario.ofLevel(2));
-  }
-
-  @Test
-  void bugCannotNameSeedsOrTheNewestLevelOrOmitTheReason() {
-    String newest = "level: " + FormatLevel.NEWEST.number() + ", because it is the newest";
-
-    assertThatThrownBy(() -> bug("a", newest)).hasMessageContaining("only an older level");
-    assertThatThrownBy(() -> bug("a", "level: 2")).hasMessageContaining("with a reason");
+  void bugCannotNameSeeds() {
     assertThatThrownBy(() -> bug("a", "seeds: 1..9")).hasMessageContaining("unknown field");
   }
 
