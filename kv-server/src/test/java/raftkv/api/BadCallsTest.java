@@ -25,13 +25,16 @@ import raftkv.proto.kv.v1.ListRequest;
 import raftkv.proto.kv.v1.PutRequest;
 import raftkv.proto.kv.v1.ReadOptions;
 import raftkv.proto.kv.v1.TransferLeadershipRequest;
+import raftkv.state.model.Limit;
 
 /** Malformed requests: the error names the reason and the field, and the node gets no request. */
 @ParameterizedClass
 @EnumSource(CallMode.class)
 class BadCallsTest {
-  private static final String LONG = "x".repeat(1_025);
-  private static final int TOO_MANY_BYTES = (1 << 20) + 1;
+  /** Beyond the highest limit. The leader checks the one in force. */
+  private static final String LONG = "x".repeat((int) Limit.KEY_BYTES.max() + 1);
+
+  private static final int TOO_MANY_BYTES = (int) Limit.VALUE_BYTES.max() + 1;
 
   private final ServiceFixture service;
 
@@ -48,7 +51,7 @@ class BadCallsTest {
     return Stream.of(
         put("KEY_EMPTY", "key", p -> p.setKey("")),
         put("KEY_TOO_LARGE", "key", p -> p.setKey(LONG)),
-        put("KEY_TOO_LARGE", "key", p -> p.setKey("é".repeat(513))),
+        put("KEY_TOO_LARGE", "key", p -> p.setKey("é".repeat(LONG.length() / 2 + 1))),
         put("VALUE_TOO_LARGE", "value", p -> p.setValue("x".repeat(TOO_MANY_BYTES))),
         put(
             "VALUE_TOO_LARGE",
@@ -72,7 +75,7 @@ class BadCallsTest {
         cas(
             "REQUEST_TOO_LARGE",
             "request",
-            c -> c.setExpectedValue("x".repeat(1 << 20)).setValue("y".repeat(1 << 20))),
+            c -> c.setExpectedValue("x".repeat(3 << 19)).setValue("y".repeat(3 << 19))),
         list("PAGE_SIZE_INVALID", "page_size", l -> l.setPageSize(-1)),
         list("PAGE_SIZE_INVALID", "page_size", l -> l.setPageSize(1_001)),
         list("PAGE_TOKEN_INVALID", "page_token", l -> l.setPageToken("!")),
@@ -160,7 +163,7 @@ class BadCallsTest {
             () -> service.kv.put(PutRequest.newBuilder().setKey(LONG).build()));
 
     assertThat(thrown.getStatus().getDescription())
-        .isEqualTo("key is too large: 1025 bytes, limit 1024");
+        .isEqualTo("key is too large: %d bytes, limit %d", LONG.length(), Limit.KEY_BYTES.max());
   }
 
   private static Arguments put(String reason, String field, Consumer<PutRequest.Builder> change) {

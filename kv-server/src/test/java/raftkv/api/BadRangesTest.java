@@ -25,12 +25,14 @@ import raftkv.proto.kv.v1.LeaseKeepAliveRequest;
 import raftkv.proto.kv.v1.LeaseRevokeRequest;
 import raftkv.proto.kv.v1.ListRequest;
 import raftkv.proto.kv.v1.PutRequest;
+import raftkv.state.model.Limit;
 
 /** Malformed ranges, leases and transactions. The node gets no request. */
 @ParameterizedClass
 @EnumSource(CallMode.class)
 class BadRangesTest {
-  private static final String LONG = "x".repeat(1_025);
+  /** Beyond the highest limit. The leader checks the one in force. */
+  private static final String LONG = "x".repeat((int) Limit.KEY_BYTES.max() + 1);
 
   private final ServiceFixture service;
 
