@@ -145,7 +145,8 @@ public final class DirectorySource implements RestoreSource {
       throw new StorageFailure(
           ExitCode.UNAVAILABLE, source + " cannot be read: " + unreadable.getMessage());
     }
-    if (owner == null || owner.cluster() == null) {
+    // The cluster's id reaches the identity file a moment after the log.
+    if (owner == null) {
       throw new StorageFailure(
           ExitCode.IDENTITY, source + " is not a cluster member's data directory");
     }
