@@ -64,7 +64,10 @@ final class UpgradeCommand implements Subcommand {
     String held = action == null ? "" : finish(cluster);
     ClusterView view = ClusterView.ask(cluster, time.atMost(whole));
     String holding = holding(view, cluster, time.atMost(whole));
-    while (action != null && held.isEmpty() && !holding.isEmpty() && !time.isOver()) {
+    while (action != null
+        && held.isEmpty()
+        && (!holding.isEmpty() || isRising(view))
+        && !time.isOver()) {
       LockSupport.parkNanos(PAUSE_NANOS);
       view = ClusterView.ask(cluster, time.atMost(whole));
       holding = holding(view, cluster, time.atMost(whole));
@@ -82,6 +85,15 @@ final class UpgradeCommand implements Subcommand {
   private static String finish(ClusterCalls cluster) {
     FinishUpgradeResponse answer = Futures.on(cluster.finishUpgrade());
     return answer.getHeldBack();
+  }
+
+  /** Whether a member has not applied the leader's newest level yet. */
+  private static boolean isRising(ClusterView view) {
+    StatusResponse leader = view.leader() < 0 ? null : view.statuses().get(view.leader());
+    return leader != null
+        && view.statuses().stream()
+            .filter(status -> status != null && !ClusterView.isRemoved(status))
+            .anyMatch(status -> status.getLevel() < leader.getNewestLevel());
   }
 
   /** What the leader waits for before it raises the level. */
