@@ -50,7 +50,7 @@ public interface LeaseBook {
   Bytes endCommand(List<Lease> leases);
 
   /**
-   * The command that stores {@code leftMillis} of these leases. It first counts all * silent leases
+   * The command that stores {@code leftMillis} of these leases. It first counts all silent leases
    * down by {@code elapsedMillis}.
    */
   Bytes timesCommand(long elapsedMillis, List<Lease> leases);

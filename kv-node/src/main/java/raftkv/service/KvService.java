@@ -291,7 +291,7 @@ public final class KvService {
   }
 
   /**
-   * Looks something up once the state has the requested consistency . Like all reads, it checks the
+   * Looks something up once the state has the requested consistency. Like all reads, it checks the
    * permit in the state that answers.
    */
   public <A> void read(
@@ -323,7 +323,7 @@ public final class KvService {
   }
 
   /**
-   * Reads keys once the state has the requested consistency .
+   * Reads keys once the state has the requested consistency.
    *
    * @param header called on the loop at the moment of which the view shows the state
    */

@@ -2,6 +2,7 @@ package raftkv.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -15,6 +16,7 @@ import raftkv.node.contract.LeaseRequest;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.ReadRequest.Stale;
+import raftkv.node.contract.Requests.Contact;
 import raftkv.node.turn.NodeState;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.PeerMessage;
@@ -138,6 +140,8 @@ class ServedLevelTest {
   void aNodeThatWasUpgradedTooEarlySaysSoWhileTheOthersServe() {
     KvNode early = upgradeOneFollower();
     KvNode leader = cluster.leaderNow();
+    List<Contact> contacts = new ArrayList<>();
+    early.requests().onContact(contacts::add);
 
     assertThat(MemberCluster.warningsDuring(() -> cluster.pass(10_000)))
         .singleElement()
@@ -147,6 +151,7 @@ class ServedLevelTest {
     Refusal refusal = Refusal.notReady("old data format: run kv-cli upgrade finish");
     assertThat(early.status().condition()).isEqualTo(NodeState.OLD_FORMAT);
     assertThat(early.status().isReady()).isFalse();
+    assertThat(contacts).containsExactly(Contact.PRESENT, Contact.NEVER_MADE);
     assertThat(cluster.await(early.write("b=2")).refusal()).isEqualTo(refusal);
     assertThat(cluster.await(early.read("a")).refusal()).isEqualTo(refusal);
     assertThat(cluster.await(early.read("a", STALE, 100))).matches(Outcome::isDone);
@@ -157,6 +162,7 @@ class ServedLevelTest {
 
     cluster.await("the early node serves", () -> early.status().isReady());
     assertThat(early.status().condition().isHealthy()).isTrue();
+    assertThat(contacts).endsWith(Contact.PRESENT);
   }
 
   /** A leader of 1.7.0 would wait for the dead member for ever. */

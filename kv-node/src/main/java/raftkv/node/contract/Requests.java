@@ -24,7 +24,7 @@ public interface Requests {
   enum Contact {
     /** The node reaches a leader, or may be about to. It can be behind. */
     PRESENT,
-    /** It has not served since its start, and hears no leader. */
+    /** It has not served since its start, and hears no leader that lets it serve. */
     NEVER_MADE,
     /** It has been cut off for longer than an election takes. */
     LOST

@@ -87,9 +87,13 @@ final class ContactMonitor {
     }
     Contact missing = hasServed ? Contact.LOST : Contact.NEVER_MADE;
     Contact now = context.awakeNanos() - evidenceNanos < limitNanos() ? Contact.PRESENT : missing;
+    if (context.state.isRaiseOverdue()) {
+      // Its watches would stay silent until an operator acts.
+      now = Contact.NEVER_MADE;
+    }
     if (now != contact) {
       contact = now;
-      listeners.forEach(listener -> listener.accept(now));
+      listeners.forEach(listener -> listener.accept(contact));
     }
   }
 

@@ -175,6 +175,8 @@ enum EtcdErrors {
       case RECOVERING, FORMING, NEW_DATA -> STARTING.status(refusal);
       case JOINING, REMOVED, SUSPENDED, STOPPING -> STOPPED.status(refusal);
       case CHECKPOINT_WAIT -> TIMED_OUT.status(refusal);
+      // No error of etcd's would tell the operator what to do.
+      case OLD_FORMAT -> inOurWords(Code.UNAVAILABLE, refusal);
       // The cause is in the call, not in the node's condition.
       case UNKNOWN -> inOurWords(Code.UNAVAILABLE, refusal);
       default -> NO_LEADER.status(refusal);

@@ -20,6 +20,7 @@ import raftkv.errors.Refusal;
 import raftkv.net.inbound.AbortableCalls;
 import raftkv.node.VirtualTime;
 import raftkv.node.contract.Requests.Contact;
+import raftkv.node.turn.NodeState;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.WatchGrpc;
@@ -85,6 +86,13 @@ class LeaderGuardTest {
   void handlersDoNotReportAStartOrAStopAsNoLeader(String condition, String error) {
     assertThat(EtcdErrors.of(Refusal.notReady(condition)))
         .hasMessage("UNAVAILABLE: etcdserver: " + error);
+  }
+
+  @Test
+  void aNodeThatWasUpgradedTooEarlySaysWhatToDo() {
+    assertThat(EtcdErrors.of(NodeState.OLD_FORMAT.refusal()))
+        .hasMessageStartingWith("UNAVAILABLE")
+        .hasMessageEndingWith("run kv-cli upgrade finish");
   }
 
   @Test

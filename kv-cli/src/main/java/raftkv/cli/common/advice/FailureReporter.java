@@ -227,6 +227,9 @@ public final class FailureReporter {
     if (condition.equals("replication")) {
       return "raise --timeout, or check the quorum and each node's lag: 'kv-cli status'";
     }
+    if (condition.startsWith("old data format")) {
+      return "run that with all nodes as --endpoints; if it is held back, 'kv-cli transfer' to this node";
+    }
     return Conditions.isRemoved(condition)
         ? "give the current members as --endpoints, or use --discover"
         : "wait until the node is ready: 'kv-cli status --wait healthy'";
