@@ -239,7 +239,7 @@ public final class MemoryNetwork {
       }
       long underWay = forwards.stream().filter(each -> each.to.equals(to)).count();
       Check.that(
-          underWay <= MAX_FORWARDS, "forwarded writes under way are within the leader's limit");
+          underWay <= MAX_FORWARDS, "forwarded writes in flight are within the leader's limit");
       time.after(request.remainingNanos(), forward::lost);
       time.after(
           latencyNanos,

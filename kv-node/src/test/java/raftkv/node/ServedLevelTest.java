@@ -165,7 +165,7 @@ class ServedLevelTest {
     assertThat(contacts).endsWith(Contact.PRESENT);
   }
 
-  /** A leader of 1.7.0 would wait for the dead member for ever. */
+  /** A leader of 1.7.0 would wait for the dead member forever. */
   @Test
   void aNodeThatWasUpgradedTooEarlyRaisesTheLevelAsLeader() {
     KvNode early = upgradeOneFollower();

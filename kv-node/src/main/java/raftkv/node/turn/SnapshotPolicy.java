@@ -9,8 +9,7 @@ import raftkv.raft.Check;
  *
  * @param minFileBytes a snapshot is also due when the log's files reach the due size of entries,
  *     but at least this size
- * @param heapBytes the heap for the state, and for old entries that a snapshot under way still
- *     needs
+ * @param heapBytes the heap for the state, and for old entries that a running snapshot still needs
  * @param interval snapshots are taken at multiples of this index, because every replica sends its
  *     state hash there; if that takes too long, at any index
  * @param confirmNanos how long a captured state waits until a majority has the same hash
