@@ -63,7 +63,6 @@ if [ -n "$heap" ]; then export KV_HEAP=$heap KV_DIRECT=$((${heap%m} / 2))m; fi
 restore_first_node() {
   nodes=1 node_start 1
   KV_ENDPOINTS=127.0.0.1:${ports[1]} await_healthy
-  KV_ENDPOINTS=127.0.0.1:${ports[1]} await_newest_level
   node_signal 1 TERM
   node_wait 1 || true
   quietly "$home/bin/kv-server" restore "$work/node1" --id 1 --data-dir "$work/node1" --replace

@@ -207,7 +207,6 @@ start_servers() {
 
 start_on_nodes() {
   start_nodes
-  await_newest_level
   create_users
   export KV_USER=root KV_PASSWORD=$root_password
   configure_patroni "$KV_ENDPOINTS"

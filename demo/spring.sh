@@ -153,7 +153,6 @@ choose_endpoints
 
 title 1 "start three nodes and two instances"
 start_nodes
-await_newest_level
 start_instance first
 start_instance second
 for instance in first second; do eventually "the $instance instance has started" logged $instance 'Started .*'; done
