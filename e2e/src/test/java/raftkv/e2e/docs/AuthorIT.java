@@ -32,7 +32,6 @@ final class AuthorIT extends ExamplesFixture {
     shell.install("grep");
     Block start = again("install#start-a-cluster").alternatives(3).get(1);
     startThree(start.with("kv-server", "kv-server --audit-prefix prod/"));
-    awaitNewestLevel();
     // Both clients use one follower, which forwards their writes.
     var status = client().cluster().status(0, Job.PATIENCE).join();
     int follower = status.getHeader().getLeaderId() == 1 ? 2 : 1;

@@ -16,7 +16,6 @@ final class DataModelIT extends ExamplesFixture {
   void examples() throws IOException {
     addresses.useSingleNode();
     shell.start("kv-server --id 1 --port 9001").awaitReady();
-    awaitNewestLevel();
 
     shell.replay(block("data-model#keys-and-prefixes"));
     shell.replay(block("data-model#version-create-index-and-mod-index"));

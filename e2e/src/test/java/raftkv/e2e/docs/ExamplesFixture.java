@@ -1,7 +1,6 @@
 package raftkv.e2e.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
-import raftkv.ports.FormatLevel;
 
 /**
  * Gives each test a shell of its own, and checks that it runs the blocks that are listed for it.
@@ -94,19 +92,6 @@ abstract class ExamplesFixture {
             """);
     etcd.awaitOutput("serving client traffic");
     return etcd;
-  }
-
-  /** Waits until a new cluster supports all features. */
-  void awaitNewestLevel() {
-    for (int i = 0; i < addresses.founders().size(); i++) {
-      int node = i;
-      await("the newest format level")
-          .atMost(Job.PATIENCE)
-          .ignoreExceptions()
-          .until(
-              () -> client().cluster().status(node, Job.PATIENCE).join().getLevel(),
-              level -> level == FormatLevel.NEWEST.number());
-    }
   }
 
   ClientConfig config() {

@@ -44,7 +44,6 @@ final class ExamplesIT extends ExamplesFixture {
   void dailyUse() throws Exception {
     shell.install("curl");
     List<Job> nodes = startThree(startCommand(ONE_MACHINE));
-    awaitNewestLevel();
 
     shell.replay(block("README#raft-kv/3"));
     commandLine();
@@ -197,7 +196,6 @@ final class ExamplesIT extends ExamplesFixture {
   @Test
   void members() throws Exception {
     Job third = startThree(startCommand(THREE_MACHINES)).get(2);
-    awaitNewestLevel();
     addresses.addNodes(List.of(4, 5, 7));
 
     Job fourth = shell.start(block("members#grow"));
@@ -249,7 +247,6 @@ final class ExamplesIT extends ExamplesFixture {
     shell.install("curl", "jq", "openssl");
     addresses.useSingleNode();
     shell.start(block("tls#the-cluster-secret").with("…", "--id 1 --port 9001")).awaitReady();
-    awaitNewestLevel();
     shell.export("KV_NEW_PASSWORD", "secret");
     shell.export("KV_PASSWORD", "secret");
 
@@ -283,7 +280,6 @@ final class ExamplesIT extends ExamplesFixture {
     Block single = startCommand(SINGLE_NODE);
     Job first = shell.start(single);
     first.awaitReady();
-    awaitNewestLevel();
 
     shell.replay(block("etcd#connecting"));
 

@@ -61,7 +61,6 @@ final class NginxRun extends ExamplesFixture {
     shell.install("nginx", "openssl", "curl");
     List<Job> nodes =
         startThree(new Block("a node", "kv-server --id 1 --port 9001 --peers 9001,9002,9003"));
-    awaitNewestLevel();
     Job follower = startNginxAndRecipe();
     // Process.onExit needs the common pool, which may have only one thread.
     CompletableFuture<Long> reads =

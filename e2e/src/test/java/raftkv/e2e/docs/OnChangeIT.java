@@ -139,7 +139,6 @@ final class OnChangeIT extends ExamplesFixture {
   private void startNode() throws IOException {
     node = shell.start("kv-server --id 1 --port 9001");
     node.awaitReady();
-    awaitNewestLevel();
   }
 
   private void expectRun(String value) {

@@ -25,7 +25,6 @@ final class PurgeIT extends ExamplesFixture {
     Block start = block("install#start-a-cluster").alternatives(3).get(1);
     Block follow = block("backup#continuous-backup").with(ARCHIVE, "archive");
     List<Job> nodes = startThree(start);
-    awaitNewestLevel();
     Job archiver = shell.start(follow);
     archiver.awaitOutput("restorable");
     leak();

@@ -27,7 +27,6 @@ final class RaftPageIT extends ExamplesFixture {
     Job first = nodes.get(0);
     Job second = nodes.get(1);
     awaitLines("start-three-nodes/2", first, second, nodes.get(2));
-    awaitNewestLevel();
     shell.replay(step("replication"));
 
     nodes.get(2).stop();

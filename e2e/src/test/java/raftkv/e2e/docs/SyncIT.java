@@ -42,7 +42,6 @@ final class SyncIT extends ExamplesFixture {
   void startNode() throws IOException {
     addresses.useSingleNode();
     shell.start("kv-server --id 1 --port 9001").awaitReady();
-    awaitNewestLevel();
   }
 
   @Test

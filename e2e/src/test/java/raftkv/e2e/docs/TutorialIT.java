@@ -51,7 +51,6 @@ final class TutorialIT extends ExamplesFixture {
   @Test
   void everyStep() throws Exception {
     running.addAll(startThree(NODE));
-    awaitNewestLevel();
     Recipes recipes = new Recipes(this);
 
     readmeFailover();
@@ -148,7 +147,6 @@ final class TutorialIT extends ExamplesFixture {
 
   private List<Job> startAfter(Past past) throws IOException {
     List<Job> nodes = startThree(NODE);
-    awaitNewestLevel();
     return switch (past) {
       case MANY_CLIENTS -> aged(nodes);
       case RESTORE -> restored(nodes);
