@@ -188,7 +188,7 @@ groups:
         # Redirects to the leader are not failures.
         expr: >-
           sum by (job, instance) (rate(grpc_server_handled_total{grpc_code=~"Unavailable|Internal|Unknown|DataLoss|ResourceExhausted|DeadlineExceeded"}[5m]))
-          - sum by (job, instance) (rate(raftkv_redirects_total[5m]) or 0 * raftkv_serving)
+          - sum by (job, instance) (rate(raftkv_redirects_total[5m]))
           > 0.05 * sum by (job, instance) (rate(grpc_server_handled_total[5m]))
           and on (job, instance) raftkv_serving
         for: 5m

@@ -155,6 +155,7 @@ tests:
     input_series:
       - {series: 'grpc_server_handled_total{grpc_code="OK",instance="kv1:9101",job="raftkv"}', values: '0+90x40'}
       - {series: 'grpc_server_handled_total{grpc_code="Unavailable",instance="kv1:9101",job="raftkv"}', values: '0x5 0+10x35'}
+      - {series: 'raftkv_redirects_total{instance="kv1:9101",job="raftkv"}', values: '0x40'}
       - {series: 'raftkv_serving{instance="kv1:9101",job="raftkv"}', values: '1x40'}
       - {series: 'grpc_server_handled_total{grpc_code="Unavailable",instance="shop:80",job="shop"}', values: '0+10x40'}
       # A follower that only redirects its clients.
