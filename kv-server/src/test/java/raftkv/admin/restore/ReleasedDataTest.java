@@ -36,6 +36,8 @@ import raftkv.state.model.KeyRange;
 import raftkv.state.model.Limit;
 import raftkv.state.model.Permission;
 import raftkv.state.store.EntrySource;
+import raftkv.storage.DataDirectory;
+import raftkv.storage.FileDisk;
 
 /**
  * Data directories that earlier versions have written open unchanged, with all that is in them. The
@@ -144,6 +146,19 @@ class ReleasedDataTest {
         .contains("index 9: 5 keys, hash 64f20c4b730cabd8d4966185299d63e1")
         .contains("cluster 519aa7fc7c009f8ce07d7259fb687dc3");
     assertThat(state(false, note -> {}).level()).isEqualTo(1);
+  }
+
+  /** As if the node had stopped just after the cluster formed. */
+  @Test
+  void directoryRestoresBeforeItsIdentityFileNamesTheCluster(@TempDir Path copy)
+      throws IOException {
+    unpack("fb9f2d8.zip", copy);
+    try (DataDirectory claimed = DataDirectory.claim(FileDisk.open(copy), new NodeId(1), null)) {
+      claimed.complete();
+    }
+
+    assertThat(restore(copy, "--uncommitted=false"))
+        .contains("index 9: 5 keys, hash 64f20c4b730cabd8d4966185299d63e1");
   }
 
   @Test
