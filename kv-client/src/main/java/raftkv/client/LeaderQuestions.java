@@ -20,7 +20,7 @@ import raftkv.proto.kv.v1.TxnResponse;
  *
  * <p>The question is a linearizable read, which a node holds until a leader confirms it. So the
  * response arrives as soon as there is a new leader; a status request would name the old one. A
- * user who may not read every key sends an empty transaction, which needs format level 2.
+ * user who may not read every key sends an empty transaction.
  *
  * <p>A question that stalls also shows that its node does not serve, sooner than the node says so.
  * Owned by the loop.

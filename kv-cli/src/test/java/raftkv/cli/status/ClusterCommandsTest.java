@@ -262,12 +262,17 @@ class ClusterCommandsTest {
     Call shown = fixture.call("upgrade");
 
     assertThat(shown.code()).isEqualTo(3);
-    assertThat(shown.out()).contains("fake", "held back: level 2 follows in 9.00 s");
+    assertThat(shown.out())
+        .containsPattern("fake +1")
+        .contains("held back: level 2 follows in 9.00 s");
 
     Call finished = fixture.call("upgrade", "finish");
 
     assertThat(finished.code()).isZero();
-    assertThat(finished.out()).contains("nothing holds the newest format back");
+    assertThat(finished.out())
+        .contains("nothing holds the newest format back")
+        .as("waits for the followers")
+        .doesNotContainPattern("fake +1");
   }
 
   @Test

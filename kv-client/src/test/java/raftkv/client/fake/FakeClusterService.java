@@ -55,6 +55,9 @@ import raftkv.proto.kv.v1.TransferLeadershipResponse;
 final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase {
   private final FakeNode node;
 
+  /** A follower applies a raise only after it has reported its old level once more. */
+  private volatile int followerLevel = 1;
+
   FakeClusterService(FakeNode node) {
     this.node = node;
   }
@@ -84,11 +87,13 @@ final class FakeClusterService extends ClusterServiceGrpc.ClusterServiceImplBase
             .setMemberRole(role)
             .setCondition(node.condition())
             .setVersion("fake")
-            .setLevel(node.cluster().level())
+            .setLevel(leads ? node.cluster().level() : followerLevel)
+            .setNewestLevel(2)
             .setLevelHeldBack(
                 leads && node.cluster().level() == 1 ? "level 2 follows in 9.00 s" : "")
             .setContactAgeMs(role == MemberRole.MEMBER_ROLE_REMOVED ? 60_000 : 5)
             .setElectionTimeoutMaxMs(300);
+    followerLevel = node.cluster().level();
     return leadership.leaderId() == 0 ? status.setCondition("no leader").build() : status.build();
   }
 

@@ -228,7 +228,8 @@ public final class FailureReporter {
       return "raise --timeout, or check the quorum and each node's lag: 'kv-cli status'";
     }
     if (condition.startsWith("old data format")) {
-      return "run that with all nodes as --endpoints; if it is held back, 'kv-cli transfer' to this node";
+      return "run 'kv-cli upgrade finish' with all nodes as --endpoints; if it is held back,"
+          + " 'kv-cli transfer' to this node";
     }
     return Conditions.isRemoved(condition)
         ? "give the current members as --endpoints, or use --discover"

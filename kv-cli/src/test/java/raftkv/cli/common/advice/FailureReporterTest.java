@@ -72,6 +72,18 @@ class FailureReporterTest {
   }
 
   @Test
+  void oldDataFormatComesWithTheWayOut() {
+    nodeOneAlways(
+        Treatment.refuse(
+            Refusal.of(Code.UNAVAILABLE, "NOT_READY", "NOT_APPLIED")
+                .with("waits_for", "old data format: run kv-cli upgrade finish")
+                .retryAfterMillis(60_000)));
+
+    assertThat(fixture.callAt(1, "put", "k", "v", "--timeout", "20s").err())
+        .contains("Hint: run 'kv-cli upgrade finish' with all nodes");
+  }
+
+  @Test
   void lostConnectionIsFourWithAdvice() {
     nodeOneAlways(Treatment.fail(Status.UNAVAILABLE));
 
