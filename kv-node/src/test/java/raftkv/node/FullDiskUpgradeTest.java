@@ -41,6 +41,23 @@ class FullDiskUpgradeTest extends SmallDisks {
     assertRecovers();
   }
 
+  /** As if another program had taken the space that the old one had reserved. */
+  @Test
+  void deletesFreeADiskWithoutSpaceForACopyOfTheValues() {
+    startAtLevel2(100);
+    fill(LARGE);
+    node.checkpoint();
+    node.kill();
+    node.disk.capacity(node.disk.usedBytes() + node.machine.storedValueBytes() / 2);
+
+    upgrade(1);
+    cluster.pass(15_000);
+
+    assertThat(node.stores(node.handle("k0"))).isFalse();
+    deleteAllAtOnce();
+    assertRecovers();
+  }
+
   /** Puts must not take the space into which that checkpoint copies the values. */
   @Test
   void theReserveCoversTheValuesUntilTheFirstCheckpoint() {

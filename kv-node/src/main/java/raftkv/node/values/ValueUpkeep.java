@@ -93,6 +93,8 @@ final class ValueUpkeep {
       unmovedBytes = ports.machine().storedValueBytes();
       raisedIndex = Long.MAX_VALUE;
     } else if (unmovedBytes > 0) {
+      // Deleted values need no copy. On a full disk, only deletes can make the checkpoint fit.
+      unmovedBytes = Math.min(unmovedBytes, ports.machine().storedValueBytes());
       raisedIndex = Math.min(raisedIndex, ports.machine().appliedIndex());
       SnapshotFile newest = ports.snapshots().newest();
       if (newest != null && newest.meta().lastIncluded().index() >= raisedIndex) {
