@@ -315,6 +315,11 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   }
 
   @Override
+  public void snapshotComplete(NodeId node, SnapshotFile file) {
+    logs.of(node).pendingSnapshot = file.meta().lastIncluded();
+  }
+
+  @Override
   public void compacted(NodeId node, long throughIndex) {
     promises.compacted(node, throughIndex);
   }

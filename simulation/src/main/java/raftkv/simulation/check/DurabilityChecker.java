@@ -201,7 +201,9 @@ final class DurabilityChecker {
     checkHardState(node, log, found.hardState());
     LogPosition base = found.base();
     long covered = snapshotEnd(found).index();
-    if (covered < log.durable.snapshot().index() && !mayBeginAnew[node.value()]) {
+    // A fenced node also accepts a snapshot that is older than its own (safety rule 7.1).
+    boolean replaced = snapshotEnd(found).equals(log.pendingSnapshot);
+    if (covered < log.durable.snapshot().index() && !replaced && !mayBeginAnew[node.value()]) {
       throw violations.violated(RESTART, "node " + node + " lost its snapshot");
     }
     LogPosition from = covered > base.index() ? snapshotEnd(found) : base;

@@ -32,6 +32,9 @@ final class NodeLogs {
     LogCopy durable = new LogCopy();
     final ArrayDeque<Write> pending = new ArrayDeque<>();
 
+    /** A peer's snapshot that may have replaced the others, but is not reported durable yet. */
+    @Nullable LogPosition pendingSnapshot;
+
     /** The configurations in the written log, which {@link ConfigurationChecker} maintains. */
     final ConfigurationHistory configurations = new ConfigurationHistory();
 
@@ -56,6 +59,7 @@ final class NodeLogs {
       durable = copy;
       written = durable.copy();
       pending.clear();
+      pendingSnapshot = null;
       heard.clear();
     }
   }
@@ -157,6 +161,7 @@ final class NodeLogs {
    * may have written those from a wrong state.
    */
   void snapshotDurable(NodeId node, LogPosition end, boolean received) {
+    of(node).pendingSnapshot = null;
     for (LogCopy copy : List.of(of(node).durable, of(node).written)) {
       if (received) {
         copy.replaceSnapshots(end);

@@ -186,6 +186,7 @@ final class ObservedSnapshotStore implements SnapshotStore {
 
       @Override
       public void finish(Consumer<Received> done) {
+        environment.observer().snapshotComplete(environment.id(), offered);
         incoming.finish(
             received ->
                 report(

@@ -59,6 +59,9 @@ public interface PortObserver {
    */
   void snapshotDurable(NodeId node, SnapshotFile file, boolean received, boolean clean);
 
+  /** All pieces of a peer's snapshot have arrived, so the store may replace the others by it. */
+  void snapshotComplete(NodeId node, SnapshotFile file);
+
   /** The node allowed its log store to delete the log up to that index. */
   void compacted(NodeId node, long throughIndex);
 
