@@ -28,7 +28,7 @@ record LimitsReport(AdjustableLimits limits, Usage usage) {
           "smallest KV_HEAP");
     }
     if (!limits.hasHistoryAgeMs()) {
-      return table + "\nthe other limits are fixed until the upgrade is finished: kv-cli upgrade";
+      return table + "\nthe other limits are fixed until you run 'kv-cli upgrade finish'";
     }
     addAdjustable(table);
     heaps().forEach((node, heap) -> table.row("heap of node " + node, "-", bound(heap), "KV_HEAP"));

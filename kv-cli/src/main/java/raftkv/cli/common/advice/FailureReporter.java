@@ -192,8 +192,7 @@ public final class FailureReporter {
       case "NOT_LEADER" ->
           "this request needs the leader itself: add it to --endpoints, or use --discover";
       case "NO_LEADER" -> "a quorum of the nodes must be running; see 'kv-cli status'";
-      case KvException.LEVEL_TOO_LOW ->
-          "upgrade all nodes, then wait a few minutes or run 'kv-cli upgrade finish'";
+      case KvException.LEVEL_TOO_LOW -> "run 'kv-cli upgrade finish'";
       case KvException.COMPACTED ->
           "the history starts at index "
               + failure.oldestIndex()
