@@ -38,8 +38,8 @@ import raftkv.proto.kv.v1.StatusResponse;
 public final class HashCommand implements Subcommand {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** A quarter of the timeout is for finding the index, the rest for the hashes. */
-  private static final int INDEX_FRACTION = 4;
+  /** An attempt to find the index gets a quarter of the timeout. */
+  private static final int PARTS = 4;
 
   @ParentCommand private @Nullable RootCommand root;
 
@@ -54,6 +54,7 @@ public final class HashCommand implements Subcommand {
   private final Table table = new Table("NODE", "ENDPOINT", "INDEX", "HASH");
   private boolean complete = true;
   private boolean diverged;
+  private boolean hasOtherIndex;
 
   @Override
   public boolean changesCluster() {
@@ -70,7 +71,7 @@ public final class HashCommand implements Subcommand {
     ClusterCalls cluster = shared.everyNode();
     Duration whole = shared.timeoutOr(DEFAULT_TIMEOUT);
     RemainingTime time = new RemainingTime(whole);
-    ClusterView view = ClusterView.ask(cluster, time.atMost(whole.dividedBy(INDEX_FRACTION)));
+    ClusterView view = askForIndex(cluster, time, whole.dividedBy(PARTS));
     new FailureReporter(shared).reportTlsFailure("hash", view);
     long at = chosen == null ? highestApplied(view.withoutRemoved()) : chosen;
     Map<Integer, CompletableFuture<StateHashResponse>> questions = new HashMap<>();
@@ -100,6 +101,12 @@ public final class HashCommand implements Subcommand {
     return code();
   }
 
+  /** A hanging node delays the others by one part. If none responds in that time, all get more. */
+  private static ClusterView askForIndex(ClusterCalls cluster, RemainingTime time, Duration part) {
+    ClusterView view = ClusterView.ask(cluster, time.atMost(part));
+    return view.anyAnswered() ? view : ClusterView.ask(cluster, time.atMost(part.multipliedBy(2)));
+  }
+
   private boolean isDifferent() {
     return diverged || hashes.size() > 1;
   }
@@ -109,7 +116,7 @@ public final class HashCommand implements Subcommand {
       return "DIFFERENT";
     }
     if (hashes.isEmpty()) {
-      return "no node answered";
+      return hasOtherIndex ? "no node reported its index in time" : "no node answered";
     }
     return complete ? "equal" : "equal as far as nodes answered";
   }
@@ -138,6 +145,7 @@ public final class HashCommand implements Subcommand {
         // No index was found, so each node returns the hash at its last one. Such hashes cannot be
         // compared.
         complete = false;
+        hasOtherIndex = true;
       }
       int node = answer.getHeader().getNodeId();
       row(Integer.toString(node), endpoint, answer.getIndex(), answer.getStateHash());

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
@@ -328,6 +329,19 @@ class ClusterCommandsTest {
     assertThat(equal.out()).containsPattern("3 +localhost:\\d+ +1 +[0-9a-f]{32}");
     assertThat(different.code()).isEqualTo(1);
     assertThat(different.out()).endsWith("DIFFERENT at index 1\n");
+  }
+
+  /** As when the first connection is slow. */
+  @ParameterizedTest
+  @CsvSource({"1, 0, nothing compared at index 1", "2, 3, no node reported its index in time"})
+  void hashAsksTwiceForTheIndex(int ignored, int code, String verdict) {
+    fixture.call("put", "k", "v");
+    fixture.cluster().node(2).ignoreCalls(ignored);
+
+    Call hash = fixture.callAt(2, "hash", "--timeout", "4s");
+
+    assertThat(hash.code()).isEqualTo(code);
+    assertThat(hash.out()).endsWith(verdict + "\n");
   }
 
   /** A fenced node refuses to return its hash. The refusal counts as an answer. */

@@ -51,6 +51,7 @@ public final class FakeNode implements AutoCloseable {
   private int pipelinesOpened;
   private int leaderQuestions;
   private boolean hung;
+  private int ignoredCalls;
   private volatile boolean ready = true;
   private final AtomicInteger healthChecks = new AtomicInteger();
   private volatile Duration delay = Duration.ZERO;
@@ -97,6 +98,11 @@ public final class FakeNode implements AutoCloseable {
    */
   public synchronized void hang() {
     hung = true;
+  }
+
+  /** Makes the node leave the next calls for its status, members or hash unanswered. */
+  public synchronized void ignoreCalls(int count) {
+    ignoredCalls = count;
   }
 
   /** Makes the node report to health checks that it is not ready. It still answers other calls. */
@@ -334,7 +340,7 @@ public final class FakeNode implements AutoCloseable {
   <A> void onStatus(Supplier<A> apply, StreamObserver<A> observer) {
     boolean answers;
     synchronized (this) {
-      answers = !hung;
+      answers = !hung && ignoredCalls-- <= 0;
     }
     Runnable answer = () -> new Reply<>(this, observer).answer(apply.get());
     if (answers && delay.isZero()) {
