@@ -213,7 +213,7 @@ def starved_leader(trial: Trial) -> None:
 
 
 def first_burst(trial: Trial) -> None:
-    """The starved leader's calls meet cold nodes. Elections have no limit, because 1.6.0 also has one now and then."""
+    """The starved leader's calls meet cold nodes. Elections have no limit, because they occur now and then."""
     cluster = trial.cluster
     nodes, term = (cluster.leader(), cluster.follower()), cluster.term()
     trial.limit(BURST_QUOTA)

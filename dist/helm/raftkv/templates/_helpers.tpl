@@ -78,33 +78,33 @@ securityContext: {{- toYaml .Values.securityContext | nindent 2 }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end }}
 
-{{/* The parts of a pod that reaches a bucket. With --reuse-values, a release of an earlier chart has no s3 values. */}}
+{{/* The parts of a pod that reaches a bucket. */}}
 {{- define "raftkv.s3Pod" -}}
-{{- with (.Values.s3).serviceAccount }}
+{{- with .Values.s3.serviceAccount }}
 serviceAccountName: {{ quote . }}
 {{- end }}
 {{- end }}
 
 {{- define "raftkv.s3Container" -}}
-{{- with (.Values.s3).secret }}
+{{- with .Values.s3.secret }}
 envFrom: [{secretRef: {name: {{ quote . }}}}]
 {{- end }}
 {{- end }}
 
 {{- define "raftkv.s3Env" -}}
-{{- if (.Values.s3).caSecret }}
+{{- if .Values.s3.caSecret }}
 - {name: AWS_CA_BUNDLE, value: /s3/ca.crt}
 {{- end }}
 {{- end }}
 
 {{- define "raftkv.s3Mounts" -}}
-{{- if (.Values.s3).caSecret }}
+{{- if .Values.s3.caSecret }}
 - {name: s3, mountPath: /s3, readOnly: true}
 {{- end }}
 {{- end }}
 
 {{- define "raftkv.s3Volumes" -}}
-{{- with (.Values.s3).caSecret }}
+{{- with .Values.s3.caSecret }}
 - {name: s3, secret: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}}
 {{- end }}
 {{- end }}

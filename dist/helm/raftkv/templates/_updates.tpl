@@ -1,20 +1,15 @@
 {{/* Refuses upgrades whose rolling update would cost the quorum. The StatefulSet controller does not prevent that: it
 replaces the highest pod even if a lower one is down, and ignores disruption budgets. */}}
 
-{{/* With --reuse-values, a release of an earlier chart lacks this value. */}}
-{{- define "raftkv.updateStrategy" -}}
-{{ .Values.updateStrategy | default "RollingUpdate" }}
-{{- end }}
-
 {{/* Changes whenever an upgrade may start a rolling update. */}}
 {{- define "raftkv.rollout" -}}
-{{ print (include "raftkv.updateStrategy" .) (include "raftkv.nodePod" .) | sha256sum | trunc 16 }}
+{{ print .Values.updateStrategy (include "raftkv.nodePod" .) | sha256sum | trunc 16 }}
 {{- end }}
 
 {{- define "raftkv.checkRollingUpdate" -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
 {{- $changed := ne (dig "metadata" "annotations" "raftkv/rollout" "" $installed) (include "raftkv.rollout" .) }}
-{{- if and $installed $changed (not .Values.maintenance) (ne (include "raftkv.updateStrategy" .) "OnDelete") }}
+{{- if and $installed $changed (not .Values.maintenance) (ne .Values.updateStrategy "OnDelete") }}
   {{- $new := include "raftkv.nodePod" . | fromYaml }}
   {{- $serving := list }}
   {{- range $pod := (lookup "v1" "Pod" .Release.Namespace "").items }}

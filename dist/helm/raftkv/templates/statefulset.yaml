@@ -17,7 +17,7 @@ spec:
   podManagementPolicy: Parallel
   # Gives a restarted node time to catch up before a rolling update stops the next one.
   minReadySeconds: 10
-  {{- if eq (include "raftkv.updateStrategy" .) "OnDelete" }}
+  {{- if eq .Values.updateStrategy "OnDelete" }}
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   {{- else }}
   updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 0}}

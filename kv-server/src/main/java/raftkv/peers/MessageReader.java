@@ -224,8 +224,8 @@ final class MessageReader {
     Incarnation incarnation = new Incarnation(id[0], id[1]);
     BadPeerMessage.unless(!incarnation.isNone(), "incarnation is missing");
     int level = standing.getNewestLevel();
-    BadPeerMessage.unless(level >= 0, "newest_level is out of range");
-    return new VoterIdentity(incarnation, standing.getAdmitted(), Math.max(1, level));
+    BadPeerMessage.unless(level >= 1, "newest_level is out of range");
+    return new VoterIdentity(incarnation, standing.getAdmitted(), level);
   }
 
   static NodeId node(int value, String field) {

@@ -270,14 +270,14 @@ class MessageCodecTest {
 
   private static raftkv.proto.raft.v1.RequestVoteReply.Builder voteReply(ByteString incarnation) {
     return raftkv.proto.raft.v1.RequestVoteReply.newBuilder()
-        .setStanding(Standing.newBuilder().setIncarnation(incarnation));
+        .setStanding(Standing.newBuilder().setIncarnation(incarnation).setNewestLevel(1));
   }
 
   private static raftkv.proto.raft.v1.PreVoteReply.Builder preVoteReply(int leader) {
     return raftkv.proto.raft.v1.PreVoteReply.newBuilder()
         .setProspectiveTerm(6)
         .setLeader(leader)
-        .setStanding(Standing.newBuilder().setIncarnation(WireBytes.of(1, 1)));
+        .setStanding(Standing.newBuilder().setIncarnation(WireBytes.of(1, 1)).setNewestLevel(1));
   }
 
   private static ByteString flipped(LogEntry entry) {
