@@ -34,7 +34,10 @@ import raftkv.e2e.cluster.HttpSocket.Response;
 class HttpLimitsIT {
   private static final int MAX_HEADER_BYTES = 8 << 10;
   private static final int MAX_BODY_BYTES = 3 << 20;
-  private static final int MAX_BUFFERED_BYTES = 32 << 20;
+
+  /** A sixteenth of the heap. */
+  private static final int MAX_BUFFERED_BYTES = 24 << 20;
+
   private static final int SMALL_BODY_BYTES = 4 << 10;
   private static final int MAX_VALUE_BYTES = 3 << 19;
   private static final int MAX_NESTING = 128;
