@@ -156,7 +156,8 @@ class RetainedHeapIT {
       check(
           "largest reads, " + protocol, PARKED, transportOf(protocol), send(protocol, most, 1_024));
     }
-    var range = RangeRequest.newBuilder().setKey(LONG_KEY).build();
+    // More than 100 of them must fit into the budget.
+    var range = RangeRequest.newBuilder().setKey(LONG_KEY.substring(0, 4_000)).build();
     check("reads of a long key", PARKED, CALL_BYTES, unread(KVGrpc.getRangeMethod(), range));
 
     // Only their number is limited. They come last, because they stay until their deadline.
