@@ -35,6 +35,7 @@ import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
 import raftkv.state.model.Principal;
+import raftkv.state.model.RaiseLevel;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.RequestIdentity;
 import raftkv.state.model.Txn;
@@ -112,7 +113,9 @@ public final class ClientNetwork {
 
   void write(Principal caller, int endpoint, Bytes encoded, long timeoutNanos, Consumer<Reply> to) {
     KvCommand command = CommandCodec.decode(encoded);
-    Call call = new Call(nodes.get(endpoint), to, timeoutNanos).by(caller);
+    // A raise stands for one that a leader proposes, which has no caller.
+    Principal sender = command instanceof RaiseLevel ? Principal.ANONYMOUS : caller;
+    Call call = new Call(nodes.get(endpoint), to, timeoutNanos).by(sender);
     boolean likeEtcd = command.identity() == null && call.node.level() >= 3;
     if (likeEtcd && command instanceof Txn txn && !setsTtl(txn.branches())) {
       call.deliver(
