@@ -320,7 +320,13 @@ public final class Node {
     private RequestLayer layer(
         Platform.Host host, Requests requests, KvStateMachine state, ValueStore values) {
       return new RequestLayer(
-          requests, state, host.loop(), values, host.worker(Job.READ), settings.requests());
+          requests,
+          state,
+          host.loop(),
+          values,
+          host.worker(Job.READ),
+          settings.requests(),
+          host.streamHeap());
     }
 
     private ValueStore values(Platform.Host host) {

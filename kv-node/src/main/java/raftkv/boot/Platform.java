@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.NodeFailure;
 import raftkv.ports.EventLoop;
 import raftkv.ports.SnapshotFile;
+import raftkv.ports.StreamHeap;
 import raftkv.ports.Transport;
 import raftkv.ports.Worker;
 import raftkv.raft.DurableState;
@@ -46,9 +47,16 @@ public interface Platform {
     /** The same worker each time. */
     Worker worker(Job job);
 
-    /** The heap that the clients' connections take at present. Called on the loop, and often. */
+    /**
+     * The heap that the clients' connections, calls and watches take. Called often, on the loop.
+     */
     default long connectionHeapBytes() {
       return 0;
+    }
+
+    /** The heap that watches share with the host's long-lived calls. */
+    default StreamHeap streamHeap() {
+      return new StreamHeap();
     }
 
     /** The log is being repaired. Clients are to get the responses of this layer meanwhile. */

@@ -3,6 +3,7 @@ package raftkv.boot;
 import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
 import raftkv.ports.MemoryPlan;
+import raftkv.ports.StreamHeap;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
 import raftkv.service.KvService;
@@ -77,7 +78,8 @@ public final class RequestLayer {
       EventLoop loop,
       ValueStore values,
       Worker readWorker,
-      Limits limits) {
+      Limits limits,
+      StreamHeap heap) {
     this.requests = requests;
     this.service =
         new KvService(
@@ -87,7 +89,7 @@ public final class RequestLayer {
             new OutboundBudget(loop, limits.outbound()),
             new KvService.Reads(values, readWorker, limits.readWorkPerTurn(), limits.queuedLoads()),
             limits.writes());
-    this.watches = new WatchRegistry(service, requests, machine, loop, limits.watches());
+    this.watches = new WatchRegistry(service, requests, machine, loop, limits.watches(), heap);
     this.locks = new LockService(service, machine, watches, loop, limits.lockKeys());
   }
 

@@ -12,8 +12,10 @@ public interface ConnectionLimit {
   enum CallKind {
     /** Ends as soon as the node can respond. */
     SHORT,
-    /** May stay open indefinitely, such as a watch or a lock waiter. */
+    /** May stay open indefinitely, such as a backup or a stream of health reports. */
     LONG_LIVED,
+    /** A long-lived call that waits for changes: a watch or a lock waiter. It needs free heap. */
+    WAITING,
     /** A stream of short requests: keep-alives or a pipeline. Watches cannot crowd it out. */
     SESSION,
     /** From another member; bounded by the peer protocol instead. */
@@ -31,6 +33,12 @@ public interface ConnectionLimit {
    * kept.
    */
   boolean isExceededBy(SocketAddress local, SocketAddress remote);
+
+  /**
+   * Keeps a connection that carries a backup: it is the last to be sent away, and may take one of a
+   * few places above the limit.
+   */
+  void keepForBackup(@Nullable SocketAddress local, @Nullable SocketAddress remote);
 
   /** Closes the connection after the calls on it are answered. */
   void close(SocketAddress local, SocketAddress remote);

@@ -144,12 +144,24 @@ public final class MemoryPlan {
     return (int) (heapBytes / HEAP_BYTES_PER_STREAM);
   }
 
+  /** Long-lived calls and watches together. They count as state for a checkpoint's backlog. */
+  public static long streamsAndWatches(long heapBytes, long stateAndConnectionBytes) {
+    return Math.max(heapBytes / 16, heapBytes / 4 * 3 - stateAndConnectionBytes);
+  }
+
   /**
-   * The clients' connections: what the state leaves, except for the JVM, the caches, the requests
-   * and the smallest backlog of a checkpoint. They count as state for that backlog.
+   * The clients' connections while they are idle: what the state leaves, except for the JVM, the
+   * caches, the requests and the smallest backlog of a checkpoint. They count as state for that
+   * backlog.
    */
   public static long connections(long heapBytes, long stateBytes) {
     return Math.max(heapBytes / 16, heapBytes / 16 * 13 - 2 * RUNTIME_BYTES - stateBytes);
+  }
+
+  /** What connections may grow to through use, before the newest are sent away. */
+  public static long busyConnections(long heapBytes, long stateBytes) {
+    long left = heapBytes / 8 * 7 - RUNTIME_BYTES - stateBytes;
+    return Math.max(left, connections(heapBytes, stateBytes) / 8 * 9);
   }
 
   /** The number of requests that wait for the leader or the log, and of reads for the disk. */

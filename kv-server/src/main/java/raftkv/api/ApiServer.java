@@ -174,10 +174,12 @@ public final class ApiServer {
     all.add(ProtoReflectionServiceV1.newInstance().bindService());
     all.add(OldReflection.service().bindService());
     created.forEach(api -> all.addAll(api.services()));
+    ConnectionGuard connections = new ConnectionGuard(node.connections(), errors);
     List<GuardedMethods.Guard> guards =
         List.of(
-            new ConnectionGuard(node.connections(), errors),
-            new AccessGuard(node, shared, wordings, services.authenticator(), log, () -> auditing));
+            connections,
+            new AccessGuard(node, shared, wordings, services.authenticator(), log, () -> auditing),
+            connections::keepBackup);
     return new GuardedMethods(
         node, shared, log, guards, wordings, new OpenStreams(loop, wordings), all);
   }

@@ -13,7 +13,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
+import raftkv.proto.etcd.MaintenanceGrpc;
+import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
@@ -22,8 +25,8 @@ import raftkv.proto.raft.v1.RaftPeerGrpc;
 
 /**
  * Refuses calls on client connections above the limit: the client gets an error that names the
- * limit, then the connection closes. Connections of members and calls for the node's status or
- * health are always served.
+ * limit, then the connection closes. Connections of members, backups, and calls for the node's
+ * status or health are always served.
  *
  * <p>Also counts each call against the limit of its kind, and refuses it above that (ADR 57).
  */
@@ -31,11 +34,23 @@ final class ConnectionGuard implements GuardedMethods.Guard {
   private static final Set<String> ALWAYS_SERVED =
       Set.of(RaftPeerGrpc.SERVICE_NAME, ClusterServiceGrpc.SERVICE_NAME, HealthGrpc.SERVICE_NAME);
 
+  private static final Set<String> BACKUPS =
+      Set.of(
+          ClusterServiceGrpc.getBackupMethod().getFullMethodName(),
+          ClusterServiceGrpc.getFollowLogMethod().getFullMethodName(),
+          MaintenanceGrpc.getSnapshotMethod().getFullMethodName());
+
+  /** A backup begins with it if the cluster has users. */
+  private static final String LOGIN = AuthGrpc.getAuthenticateMethod().getFullMethodName();
+
   /** The exceptions to the rule that unary calls are short and streams are long-lived. */
   private static final Map<String, CallKind> KINDS =
       Map.of(
-          LockGrpc.getLockMethod().getFullMethodName(), CallKind.LONG_LIVED,
-          ElectionGrpc.getCampaignMethod().getFullMethodName(), CallKind.LONG_LIVED,
+          LockGrpc.getLockMethod().getFullMethodName(), CallKind.WAITING,
+          ElectionGrpc.getCampaignMethod().getFullMethodName(), CallKind.WAITING,
+          ElectionGrpc.getObserveMethod().getFullMethodName(), CallKind.WAITING,
+          WatchGrpc.getWatchMethod().getFullMethodName(), CallKind.WAITING,
+          KvServiceGrpc.getWatchMethod().getFullMethodName(), CallKind.WAITING,
           LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName(), CallKind.SESSION,
           KvServiceGrpc.getPipelineMethod().getFullMethodName(), CallKind.SESSION,
           // Its caller is not known to be a member yet, so the limits for clients apply.
@@ -68,6 +83,14 @@ final class ConnectionGuard implements GuardedMethods.Guard {
     return exceeded == null;
   }
 
+  /** A guard that admits every call. It follows the one that checks the caller's permission. */
+  boolean keepBackup(GuardedCall<?, ?> call, Metadata headers) {
+    if (BACKUPS.contains(call.getMethodDescriptor().getFullMethodName())) {
+      limit.keepForBackup(local(call.getAttributes()), remote(call.getAttributes()));
+    }
+    return true;
+  }
+
   static CallKind kindOf(MethodDescriptor<?, ?> method) {
     CallKind exception = KINDS.get(method.getFullMethodName());
     if (exception != null) {
@@ -86,9 +109,12 @@ final class ConnectionGuard implements GuardedMethods.Guard {
   private boolean isRefused(ServerCall<?, ?> call) {
     SocketAddress local = local(call.getAttributes());
     SocketAddress remote = remote(call.getAttributes());
+    String method = call.getMethodDescriptor().getFullMethodName();
     return local != null
         && remote != null
         && !ALWAYS_SERVED.contains(String.valueOf(call.getMethodDescriptor().getServiceName()))
+        && !BACKUPS.contains(method)
+        && !LOGIN.equals(method)
         && limit.isExceededBy(local, remote);
   }
 

@@ -49,7 +49,8 @@ final class OpenStreams {
 
   private static boolean isEndless(MethodDescriptor<?, ?> method) {
     CallKind kind = ConnectionGuard.kindOf(method);
-    return (kind == CallKind.LONG_LIVED || kind == CallKind.SESSION)
+    return kind != CallKind.SHORT
+        && kind != CallKind.MEMBER
         && method.getType() != MethodDescriptor.MethodType.UNKNOWN
         && !method.getFullMethodName().equals(KVGrpc.getRangeStreamMethod().getFullMethodName());
   }

@@ -34,12 +34,13 @@ import raftkv.raft.NodeId;
 /**
  * The incoming connections, and the limit for clients. Members use the same port as clients, so a
  * connection above the limit is accepted on trial: it is kept only if a member's stream or snapshot
- * arrives on it.
+ * arrives on it, or a backup for which a place is left.
  *
  * <pre>
  *   accepted below the limit   CLIENT     becomes MEMBER with a member's first message
- *   accepted above the limit   ON_TRIAL   becomes MEMBER likewise, or CLIENT if a client has left;
- *                                         closed after a second, or if newer ones need the place
+ *   accepted above the limit   ON_TRIAL   becomes MEMBER likewise, or CLIENT if a client has left
+ *                                         or it carries a backup; closed after a second, or if
+ *                                         newer ones need the place
  * </pre>
  *
  * <p>Sees each connection of both ports before the server does, so the limit is the node's. Owned
@@ -50,6 +51,9 @@ final class Connections extends ChannelInboundHandlerAdapter
     implements ConnectionLimit, CallerIdentity.Lookup {
   /** The most connections on trial at a time; above that the oldest one is closed. */
   static final int MAX_TRIALS = 8;
+
+  /** The connections above the limit that are kept because they have carried a backup. */
+  static final int BACKUP_PLACES = 4;
 
   private static final long TRIAL_MILLIS = 1_000;
 
@@ -64,6 +68,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private final Set<X509Certificate> departed = new HashSet<>();
 
   private final ArrayDeque<Connection> trials = new ArrayDeque<>();
+  private final Set<Connection> backups = new HashSet<>();
   private final RateLimitedLog warnings;
   private final @Nullable NodeTls tls;
   private final InboundControl inbound;
@@ -99,15 +104,18 @@ final class Connections extends ChannelInboundHandlerAdapter
   private static final class Connection {
     final Channel channel;
     final boolean isOnClientPort;
-    final long number;
+
+    /** The higher it is, the sooner the connection is sent away. */
+    long rank;
+
     volatile Role role = Role.CLIENT;
 
     // Set by the connection's thread.
     private volatile @Nullable CallerIdentity caller;
     private volatile @Nullable X509Certificate certificate;
 
-    Connection(Channel channel, boolean isOnClientPort, long number) {
-      this.number = number;
+    Connection(Channel channel, boolean isOnClientPort, long rank) {
+      this.rank = rank;
       this.channel = channel;
       this.isOnClientPort = isOnClientPort;
     }
@@ -173,7 +181,7 @@ final class Connections extends ChannelInboundHandlerAdapter
       warnings.warn("closed the newest connections", limitReached());
       open.values().stream()
           .filter(each -> each.role == Role.CLIENT)
-          .sorted(Comparator.comparingLong(each -> each.number))
+          .sorted(Comparator.comparingLong(each -> each.rank))
           .skip(kept)
           .forEach(each -> Dismissal.begin(each.channel));
     }
@@ -229,14 +237,19 @@ final class Connections extends ChannelInboundHandlerAdapter
     if (clients >= maxClients) {
       return false;
     }
+    passTrial(connection);
+    return true;
+  }
+
+  private void passTrial(Connection connection) {
     trials.remove(connection);
     connection.role = Role.CLIENT;
     clients++;
-    return true;
   }
 
   private void forget(Ends ends, Connection connection) {
     open.remove(ends, connection);
+    backups.remove(connection);
     if (connection.certificate != null
         && !connection.isMember()
         && departed.size() < MAX_DEPARTED) {
@@ -334,6 +347,19 @@ final class Connections extends ChannelInboundHandlerAdapter
     }
     Connection connection = find(local, remote);
     return connection != null && connection.role == Role.ON_TRIAL && !becomesClient(connection);
+  }
+
+  @Override
+  public void keepForBackup(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
+    Connection connection = find(local, remote);
+    if (connection == null) {
+      return;
+    }
+    connection.rank = 0;
+    if (connection.role == Role.ON_TRIAL && backups.size() < BACKUP_PLACES) {
+      backups.add(connection);
+      passTrial(connection);
+    }
   }
 
   @Override

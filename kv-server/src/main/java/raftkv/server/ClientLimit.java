@@ -13,17 +13,22 @@ import raftkv.storage.values.ValueFiles;
 
 /**
  * Limits the number of client connections to the file descriptors and the heap that the node does
- * not need itself. The limit follows the number of members and the size of the state. If the state
- * grows into the heap that connections hold, the newest ones are sent away.
+ * not need itself. The limit follows the number of members and the size of the state.
+ *
+ * <p>A connection takes more heap as it is used, so there are two shares. New ones are admitted
+ * while all would fit {@link MemoryPlan#connections} if they were idle. The newest are sent away
+ * only beyond {@link MemoryPlan#busyConnections}, and admission stops an eighth before that.
+ * Long-lived calls and watches get what is left.
  */
 final class ClientLimit {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
   private static final long INTERVAL_NANOS = 1_000_000_000L;
 
   /**
-   * Descriptors for files that are opened later, and for new connections that may be from members.
+   * Descriptors for files that are opened later, for backups, and for new connections that may be
+   * from members.
    */
-  private static final int RESERVED = 16;
+  private static final int RESERVED = 20;
 
   /** Descriptors per peer: a link and a snapshot, in both directions. */
   private static final int OF_A_PEER = 4;
@@ -93,10 +98,13 @@ final class ClientLimit {
       stateBytes = machine.heapBytes();
     }
     update();
-    // The margin keeps a state that changes a little from closing connections again and again.
-    netty.dismissClientsBeyond((int) Math.min(Integer.MAX_VALUE, byHeap() / 8L * 9 + 8));
+    netty.dismissClientsBeyond((int) Math.min(Integer.MAX_VALUE, mostClients() + 8));
     usedBytes =
         (long) bytesPerClient * netty.connections().clients() + netty.inbound().headerTableBytes();
+    netty
+        .inbound()
+        .streamHeap()
+        .setLimit(MemoryPlan.streamsAndWatches(heapBytes, stateBytes + usedBytes));
     loop.schedule(() -> follow(loop), INTERVAL_NANOS);
   }
 
@@ -113,10 +121,17 @@ final class ClientLimit {
   }
 
   private int byHeap() {
+    long idle = MemoryPlan.connections(heapBytes, stateBytes) / bytesPerClient;
+    // The margin keeps a state that changes a little from closing connections again and again.
+    long clients = Math.min(idle, mostClients() * 8 / 9);
+    return (int) Math.max(1, Math.min(Integer.MAX_VALUE, clients));
+  }
+
+  /** The number of clients above which the newest are sent away. */
+  private long mostClients() {
     // Clients that come are assumed to be like those that are there.
     long tables = netty.inbound().headerTableBytes() / Math.max(FEW, netty.connections().clients());
-    long clients = MemoryPlan.connections(heapBytes, stateBytes) / (bytesPerClient + tables);
-    return (int) Math.max(1, Math.min(Integer.MAX_VALUE, clients));
+    return MemoryPlan.busyConnections(heapBytes, stateBytes) / (bytesPerClient + tables);
   }
 
   /** How many more files and connections this process may open, {@code MAX_VALUE} if unknown. */

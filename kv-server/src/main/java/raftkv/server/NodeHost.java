@@ -35,6 +35,7 @@ import raftkv.net.inbound.Relay;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.EventLoop;
+import raftkv.ports.StreamHeap;
 import raftkv.ports.TokenExpiries;
 import raftkv.ports.Transport;
 import raftkv.ports.Worker;
@@ -163,7 +164,12 @@ final class NodeHost implements Platform.Host {
   @Override
   public long connectionHeapBytes() {
     ClientLimit limit = clientLimit;
-    return limit == null ? 0 : limit.usedBytes();
+    return limit == null ? 0 : limit.usedBytes() + streamHeap().usedBytes();
+  }
+
+  @Override
+  public StreamHeap streamHeap() {
+    return netty.inbound().streamHeap();
   }
 
   private ThreadWorker thread(Job job) {

@@ -194,6 +194,28 @@ class EtcdWatchTest {
     assertThat(third.create(large).last().getCanceled()).isFalse();
   }
 
+  /** Each of these takes 1 KiB while it is quiet. */
+  @Test
+  void watchesShareTheFreeHeapAndOneStreamGetsHalfOfIt() {
+    WatchCreateRequest.Builder watch =
+        key("k".repeat(255)).setRangeEnd(ByteString.copyFromUtf8("l".repeat(257)));
+    service.streamHeap.setLimit(8 << 10);
+
+    EtcdWatchClient leaking = reading(ALL).create(10, watch);
+    assertThat(leaking.last().getCancelReason()).contains("watches on this node");
+    assertThat(service.watches.count()).isEqualTo(4);
+    EtcdWatchClient other = reading(ALL).create(watch);
+    assertThat(other.last().getCanceled()).isFalse();
+
+    service.streamHeap.setLimit(1 << 10);
+    assertThat(reading(ALL).create(watch).last().getCanceled()).isTrue();
+    assertThat(service.watches.count()).isEqualTo(5);
+    leaking.call.cancel("gone", null);
+    other.cancel(0);
+    assertThat(service.streamHeap.usedBytes()).isZero();
+    assertThat(other.create(watch).last().getCanceled()).isFalse();
+  }
+
   @Test
   void theWatchesOfAStreamAreClosedOverSeveralTurns() {
     int idleTimers = service.loop.timerCount();

@@ -17,6 +17,7 @@ import raftkv.node.NoValues;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.WriteRequest;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.StreamHeap;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
 import raftkv.raft.LogPosition;
@@ -52,7 +53,9 @@ class KvServiceTest {
   private final RequestLayer.Limits limits =
       RequestLayer.Limits.of(1 << 30, 1 << 20).withReadWorkPerTurn(640);
   private final KvService service =
-      new RequestLayer(requests, machine, loop, new NoValues(), worker::add, limits).service();
+      new RequestLayer(
+              requests, machine, loop, new NoValues(), worker::add, limits, new StreamHeap())
+          .service();
   private final OutboundBudget budget = service.budget();
 
   /** A client whose responses are their own size: that of the values in them. */

@@ -16,6 +16,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.NoValues;
 import raftkv.node.VirtualTime;
 import raftkv.ports.EventLoop;
+import raftkv.ports.StreamHeap;
 import raftkv.raft.Bytes;
 import raftkv.service.lock.LockCommands;
 import raftkv.service.lock.LockService;
@@ -49,7 +50,8 @@ class LockServiceTest {
   private final RequestLayer.Limits limits =
       RequestLayer.Limits.of(1 << 30, 1 << 24).withReadWorkPerTurn(8).withLockKeys(MAX_KEYS);
   private final RequestLayer layer =
-      new RequestLayer(requests, machine, loop, new NoValues(), this::scanOnWorker, limits);
+      new RequestLayer(
+          requests, machine, loop, new NoValues(), this::scanOnWorker, limits, new StreamHeap());
   private final WatchRegistry watches = layer.watches();
   private final LockService locks = layer.locks();
   private final Deque<Runnable> inFlight = new ArrayDeque<>();

@@ -37,6 +37,7 @@ import raftkv.monitoring.health.HealthMonitor;
 import raftkv.monitoring.health.LocalFacts;
 import raftkv.node.NoValues;
 import raftkv.ports.FormatLevel;
+import raftkv.ports.StreamHeap;
 import raftkv.ports.TokenExpiries;
 import raftkv.ports.ValueStore;
 import raftkv.ports.Worker;
@@ -72,6 +73,7 @@ final class ServiceFixture implements AutoCloseable {
   final OpenStreams streams = new OpenStreams(loop, wordings);
   final Errors errors;
   final WatchRegistry watches;
+  final StreamHeap streamHeap = new StreamHeap();
   final KvServiceGrpc.KvServiceBlockingStub kv;
   final ClusterServiceGrpc.ClusterServiceBlockingStub cluster;
 
@@ -117,7 +119,7 @@ final class ServiceFixture implements AutoCloseable {
     RequestLayer.Limits limits =
         RequestLayer.Limits.of(1 << 30, 32 << 20).withWatches(WatchLimits.forHeap(64 << 20));
     RequestLayer layer =
-        new RequestLayer(requests, machine, loop, values, this::runOnWorker, limits);
+        new RequestLayer(requests, machine, loop, values, this::runOnWorker, limits, streamHeap);
     KvService service = layer.service();
     budget = service.budget();
     watches = layer.watches();

@@ -23,6 +23,9 @@ final class UnlimitedConnections implements ConnectionLimit {
   }
 
   @Override
+  public void keepForBackup(@Nullable SocketAddress local, @Nullable SocketAddress remote) {}
+
+  @Override
   public void close(SocketAddress local, SocketAddress remote) {
     throw new IllegalStateException("no connection exceeds the limit");
   }

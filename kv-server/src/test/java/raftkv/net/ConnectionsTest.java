@@ -10,6 +10,7 @@ import java.net.SocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import raftkv.net.inbound.InboundControl;
@@ -59,15 +60,56 @@ class ConnectionsTest {
     connections.markAsMember(transportOf(member));
 
     connections.dismissBeyond(1);
-    for (Caller each : List.of(oldest, newer, member)) {
+    awaitDismissal(oldest, newer, member);
+
+    assertThat(newer.isOpen()).isFalse();
+    assertThat(oldest.isOpen() && member.isOpen()).isTrue();
+  }
+
+  @Test
+  void backupIsDismissedLast() {
+    Caller oldest = accept();
+    Caller backup = accept();
+    connections.keepForBackup(HERE, backup.address);
+
+    connections.dismissBeyond(1);
+    awaitDismissal(oldest, backup);
+
+    assertThat(oldest.isOpen()).isFalse();
+    assertThat(backup.isOpen()).isTrue();
+  }
+
+  @Test
+  void aFewBackupsAreKeptAboveTheLimit() {
+    accept();
+    accept();
+    List<Caller> backups =
+        Stream.generate(this::acceptBackup).limit(Connections.BACKUP_PLACES).toList();
+    Caller oneTooMany = acceptBackup();
+    pass(1_000);
+    assertThat(backups).allMatch(Caller::isOpen);
+    assertThat(oneTooMany.isOpen()).isFalse();
+
+    var unused = backups.get(0).close();
+    Caller next = acceptBackup();
+    pass(1_000);
+
+    assertThat(next.isOpen()).isTrue();
+  }
+
+  private Caller acceptBackup() {
+    Caller caller = accept();
+    connections.keepForBackup(HERE, caller.address);
+    return caller;
+  }
+
+  private static void awaitDismissal(Caller... callers) {
+    for (Caller each : callers) {
       each.runPendingTasks();
       each.advanceTimeBy(1, TimeUnit.SECONDS);
       each.runScheduledPendingTasks();
       each.runPendingTasks();
     }
-
-    assertThat(newer.isOpen()).isFalse();
-    assertThat(oldest.isOpen() && member.isOpen()).isTrue();
   }
 
   @Test

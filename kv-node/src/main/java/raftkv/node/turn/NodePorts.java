@@ -18,7 +18,7 @@ import raftkv.raft.Bytes;
  *
  * @param machine the state machine, restored from the node's newest snapshot, or empty
  * @param valueCacheBytes the heap for values that are also on disk
- * @param connectionHeapBytes the heap that the clients' connections take at present
+ * @param connectionHeapBytes the heap that the clients' connections, calls and watches take
  * @param tokenFile stores the encoded expiries in the background
  * @param deletesFile for the table of dropped deletes
  * @param failures called once, on any thread, when the node cannot continue; must end the process

@@ -101,13 +101,15 @@ public final class Subscription extends Subscriber {
     if (heapBytes + bytes > registry.limits.streamBytes()) {
       return Outcome.refused(Refusal.overloaded("watches on this stream"));
     }
-    if (registry.heapBytes + bytes > registry.limits.nodeBytes()) {
+    if (registry.heapBytes + bytes > registry.limits.nodeBytes()
+        || !registry.heap.hasRoomFor(heapBytes - watches.size() * WatchLimits.BACKLOG_BYTES)) {
       return Outcome.refused(Refusal.overloaded("watches on this node"));
     }
     ClientWatch watch = new ClientWatch(registry, this, request, receiver);
     watches.add(watch);
     heapBytes += bytes;
     registry.heapBytes += bytes;
+    registry.heap.charge(bytes - WatchLimits.BACKLOG_BYTES);
     responses.add(new Response(watch::isReadyToStart, watch::start));
     (request.from() == 0 ? linearizable : local).add(watch, deadlineNanos);
     return Outcome.of(watch);
@@ -355,6 +357,7 @@ public final class Subscription extends Subscriber {
       due.remove(watch);
       heapBytes -= watch.heapBytes;
       registry.heapBytes -= watch.heapBytes;
+      registry.heap.charge(WatchLimits.BACKLOG_BYTES - watch.heapBytes);
     }
   }
 

@@ -17,6 +17,9 @@ public record WatchLimits(
   /** A watch with its index node, timer and a full backlog, without its keys. */
   private static final long WATCH_BYTES = 1_024;
 
+  /** What that backlog takes. A quiet watch has none. */
+  static final long BACKLOG_BYTES = 512;
+
   /** The defaults: about 64,000 watches in a heap of 512 MiB, and 1 MiB or 256 messages a turn. */
   public static WatchLimits forHeap(long heapBytes) {
     return new WatchLimits(MemoryPlan.watches(heapBytes), 1 << 20, 16_384, 5_000_000_000L);

@@ -11,6 +11,7 @@ import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
+import raftkv.ports.StreamHeap;
 import raftkv.raft.Check;
 import raftkv.service.Allowance;
 import raftkv.service.KvService;
@@ -34,6 +35,7 @@ public final class WatchRegistry {
   final EventLoop loop;
   final WatchLimits limits;
   final Watches watches;
+  final StreamHeap heap;
 
   /** The heap that clients' watches take, including those that have not started. */
   long heapBytes;
@@ -57,12 +59,14 @@ public final class WatchRegistry {
       Requests requests,
       KvStateMachine machine,
       EventLoop loop,
-      WatchLimits limits) {
+      WatchLimits limits,
+      StreamHeap heap) {
     this.service = service;
     this.requests = requests;
     this.machine = machine;
     this.loop = loop;
     this.limits = limits;
+    this.heap = heap;
     this.watches = new Watches(machine);
     requests.onChange(this::serve);
     requests.onSuspension(this::onSuspension);

@@ -2,6 +2,7 @@ package raftkv.net.inbound;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.StreamHeap;
 
 /** The open calls of one connection, or of the whole node. */
 final class CallCounts {
@@ -14,7 +15,7 @@ final class CallCounts {
   void add(CallKind kind, int count) {
     switch (kind) {
       case SHORT -> shortCalls += count;
-      case LONG_LIVED, SESSION -> streams += count;
+      case LONG_LIVED, WAITING, SESSION -> streams += count;
       case MEMBER -> {}
     }
   }
@@ -32,8 +33,14 @@ final class CallCounts {
     return streams;
   }
 
+  /** What the long-lived calls take. */
+  long heapBytes() {
+    return (long) streams * StreamHeap.CALL_BYTES;
+  }
+
   /** Describes the limit that one more call on this connection would exceed; null if none. */
-  @Nullable String exceededBy(CallKind kind, CallCounts node, InboundLimits limits) {
+  @Nullable String exceededBy(
+      CallKind kind, CallCounts node, InboundLimits limits, StreamHeap heap) {
     return switch (kind) {
       case MEMBER -> null;
       case SHORT ->
@@ -41,6 +48,10 @@ final class CallCounts {
               ? "this node allows " + limits.streams() + " calls in flight"
               : null;
       case LONG_LIVED -> exceededByStream(node, limits.streams());
+      case WAITING ->
+          heap.hasRoomFor(heapBytes())
+              ? exceededByStream(node, limits.streams())
+              : "this node's heap has no room for more; close some, use another node, or raise KV_HEAP";
       case SESSION -> exceededByStream(node, limits.streams() + limits.streams() / 4);
     };
   }

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.ports.StreamControl;
+import raftkv.ports.StreamHeap;
 import raftkv.raft.Check;
 
 /** Applies a node's {@link InboundLimits} to all its incoming connections. Thread-safe. */
@@ -31,6 +32,8 @@ public final class InboundControl {
 
   /** See {@link #headerTableBytes()}. */
   final AtomicLong headerTables = new AtomicLong();
+
+  private final StreamHeap streamHeap = new StreamHeap();
 
   // Guarded by this.
   private final CallCounts calls = new CallCounts();
@@ -80,17 +83,24 @@ public final class InboundControl {
 
   /** Counts a new call for the node and its connection, or describes the limit that it exceeds. */
   synchronized @Nullable String tryCount(CallKind kind, CallCounts connection) {
-    String exceeded = connection.exceededBy(kind, calls, limits);
+    String exceeded = connection.exceededBy(kind, calls, limits, streamHeap);
     if (exceeded == null) {
-      connection.add(kind, 1);
-      calls.add(kind, 1);
+      count(kind, connection, 1);
     }
     return exceeded;
   }
 
   synchronized void uncount(CallKind kind, CallCounts connection) {
-    connection.add(kind, -1);
-    calls.add(kind, -1);
+    count(kind, connection, -1);
+  }
+
+  private void count(CallKind kind, CallCounts connection, int change) {
+    long before = calls.heapBytes();
+    connection.add(kind, change);
+    calls.add(kind, change);
+    if (calls.heapBytes() != before) {
+      streamHeap.charge(calls.heapBytes() - before);
+    }
   }
 
   synchronized boolean tryTakeWideWindow() {
@@ -108,6 +118,11 @@ public final class InboundControl {
   /** The heap that HTTP/2's header tables may take by now, on all connections. */
   public long headerTableBytes() {
     return headerTables.get();
+  }
+
+  /** The heap that long-lived calls are charged to. */
+  public StreamHeap streamHeap() {
+    return streamHeap;
   }
 
   /** Whether no call is counted, and none holds or awaits memory. */

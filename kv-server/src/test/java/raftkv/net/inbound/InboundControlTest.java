@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.StreamHeap;
 
 /** The limits on calls and on request memory, with Netty's real flow control. */
 class InboundControlTest {
@@ -94,6 +95,25 @@ class InboundControlTest {
     open(third, CallKind.LONG_LIVED, 19);
 
     assertThat(third.exceeded).singleElement().asString().contains("this node allows 40");
+  }
+
+  @Test
+  void withoutFreeHeapOnlyWatchesAndLockWaitersAreRefused() {
+    control.streamHeap().setLimit(8 * StreamHeap.CALL_BYTES);
+    open(first, CallKind.WAITING, 5);
+    assertThat(first.exceeded).singleElement().asString().contains("heap has no room");
+
+    open(second, CallKind.SESSION, 5);
+    open(second, CallKind.LONG_LIVED, 1);
+    open(second, CallKind.SHORT, 1);
+    third.open(CallKind.WAITING);
+    assertThat(second.exceeded).isEmpty();
+    assertThat(third.exceeded).hasSize(1);
+
+    second.disconnect();
+    third.open(CallKind.WAITING);
+    assertThat(third.exceeded).hasSize(1);
+    assertThat(control.streamHeap().usedBytes()).isEqualTo(5 * StreamHeap.CALL_BYTES);
   }
 
   @Test
