@@ -130,17 +130,51 @@ func hold(client *etcd.Client) {
 	}()
 }
 
-func holdAll(endpoints []string, count int) {
+// Runs the jobs numbered from 0, a few at a time.
+func runAll(count int, job func(int)) {
 	var next atomic.Int64
-	var dialers sync.WaitGroup
+	var workers sync.WaitGroup
 	for range 32 {
-		dialers.Go(func() {
+		workers.Go(func() {
 			for i := int(next.Add(1)); i <= count; i = int(next.Add(1)) {
-				hold(connect(endpoints[i%len(endpoints)]))
+				job(i - 1)
 			}
 		})
 	}
-	dialers.Wait()
+	workers.Wait()
+}
+
+// All clients stop at the first failure, because each could take a whole timeout.
+func get(client *etcd.Client, times int, hasFailed *atomic.Bool) {
+	for i := 0; i < times && !hasFailed.Load(); i++ {
+		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
+		_, err := client.Get(ctx, "load/")
+		cancel()
+		if err != nil {
+			report("crowd", "failed", err)
+			hasFailed.Store(true)
+		}
+	}
+}
+
+func openWatches(client *etcd.Client, streams, watches int) {
+	for range streams {
+		// Each watcher has a stream of its own.
+		stream := etcd.NewWatcher(client)
+		for range watches {
+			responses := stream.Watch(client.Ctx(), "quiet", etcd.WithCreatedNotify())
+			if first := <-responses; !first.Created || first.Err() != nil {
+				report("crowd", "refused", first.Err())
+				continue
+			}
+			report("crowd", "watching", "quiet")
+			go func() {
+				for response := range responses {
+					report("crowd", "event", len(response.Events))
+				}
+			}()
+		}
+	}
 }
 
 func arrive(endpoint string) {
@@ -173,7 +207,13 @@ func obeyCrowd(words []string) {
 			must(loaders[i].Get(context.Background(), "load/"))
 		}
 	case "hold":
-		holdAll(words[2:], number(words[1]))
+		endpoints := words[2:]
+		runAll(number(words[1]), func(i int) { hold(connect(endpoints[i%len(endpoints)])) })
+	case "get":
+		var hasFailed atomic.Bool
+		runAll(len(loaders), func(i int) { get(loaders[i], number(words[1]), &hasFailed) })
+	case "watch-quietly":
+		runAll(len(loaders), func(i int) { openWatches(loaders[i], number(words[1]), number(words[2])) })
 	case "quiet":
 		for _, endpoint := range strings.Split(words[1], ",") {
 			client := connect(endpoint)

@@ -12,7 +12,8 @@ from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
-from cluster import Cluster, Node, System, each, seconds_until, together
+from applications import GO_CLIENT, Driver, Reports, start_driver
+from cluster import Cluster, Node, Result, System, each, seconds_until, together
 from hardware import GP3, UNLIMITED
 from session import Session
 
@@ -300,6 +301,74 @@ def rows(heap_mib: int, mb_per_second: int) -> dict[str, Callable[[FullCluster],
     return {f"{heap_mib} MiB, {mb_per_second} MB/s: {load.__name__.replace('_', ' ')}": load for load in loads}
 
 
+@contextlib.contextmanager
+def crowded_node(
+    session: Session, system: System, share: float, clients: int
+) -> Generator[tuple[FullCluster, Driver, Reports]]:
+    """One node of 256 MiB whose key index is full to this share. It has a full history, and these Go clients."""
+    with session.cluster(system, size=1) as cluster, contextlib.ExitStack() as undo:
+        full = FullCluster(session, cluster, 256)
+        full.keys = int(full.keys / FULL * share)
+        cluster.set_speed(UNLIMITED)
+        cluster.start()
+        full.overwrite(2)
+        reports = Reports()
+        go = start_driver(undo, cluster, {"crowd": reports}, "go", GO_CLIENT)
+        go.ask("connect", "127.0.0.1:2379", clients)
+        yield full, go, reports
+
+
+def busy_clients(session: Session, system: System, title: str) -> None:
+    """Clients that were admitted stay when they become busy, and when idle ones take all other places."""
+    with crowded_node(session, system, 0.5, 2000) as (full, go, reports):
+        [node] = full.cluster.nodes
+        for _ in range(4):
+            go.ask("get", 16)
+        with idle_connections(node, CONNECTIONS):
+            go.ask("get", 1)
+            backup = cli(node, "backup", str(node.host.home / "backup"))
+        for name, count in (
+            ("failed gets", len(reports.of["failed"])),
+            ("dismissals", node.log().count("closed the newest connections")),
+            ("failed backups", "has the state at index" not in backup),
+            ("nodes that ended", len(full.ended())),
+        ):
+            session.record(full.cluster, f"{title}: {name}", count, at_most=0)
+
+
+def quiet_watches(share: float, session: Session, system: System, title: str) -> None:
+    """Clients want 32,000 watches on 8,000 streams. Then the store is overwritten during slow checkpoints."""
+    with crowded_node(session, system, share, 1000) as (full, go, reports):
+        [node] = full.cluster.nodes
+        go.ask("watch-quietly", 8, 4)
+        watches = len(reports.of["watching"])
+        full.cluster.set_speed(GP3._replace(mb_per_second=20))
+        puts = partial(node.load, "put", 30, size=VALUE_BYTES, keys=full.keys, rate=3000)
+        written = together(puts, partial(cli, node, "snapshot"))[0]
+        assert isinstance(written, Result)
+        go.ask("get", 1)
+        call(node, "Put", put(b"quiet", 1))
+        seconds_until(lambda: len(reports.of["event"]) == watches, 30)
+        collections = [cause for cause, _ in node.pauses() if cause.startswith("Full")]
+        session.record(full.cluster, f"{title}: watches", watches)
+        session.record(full.cluster, f"{title}: puts", written.ok)
+        for name, count, at_most in (
+            ("refused watches", len(reports.of["refused"]), 0 if share < FULL else 24_000),
+            ("missed events", watches - len(reports.of["event"]), 0),
+            ("failed calls", written.failed + len(reports.of["failed"]), 0),
+            ("full collections", len(collections), 20),
+            ("nodes that ended", len(full.ended()), 0),
+        ):
+            session.record(full.cluster, f"{title}: {name}", count, at_most=at_most)
+
+
+CROWDS: dict[str, Callable[[Session, System, str], None]] = {
+    "half full: busy clients": busy_clients,
+    "half full: quiet watches": partial(quiet_watches, 0.5),
+    "90% full: quiet watches": partial(quiet_watches, FULL),
+}
+
+
 def heap(session: Session) -> None:
     """Stores that are 90% full: a catch-up, huge requests, hung followers and idle connections. No node may end."""
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -314,6 +383,8 @@ def heap(session: Session) -> None:
                     full.run(speed)
 
     for system in session.systems:
+        for title in session.chosen(CROWDS):
+            CROWDS[title](session, system, title)
         # One cluster has the CPU while the other waits for its volumes.
         with ThreadPoolExecutor(2) as pool:
             try:

@@ -144,9 +144,19 @@ public final class MemoryPlan {
     return (int) (heapBytes / HEAP_BYTES_PER_STREAM);
   }
 
+  /** The state, the connections, the long-lived calls and the watches together (ADR 57). */
+  private static long longLived(long heapBytes) {
+    return heapBytes / 8 * 7 - RUNTIME_BYTES;
+  }
+
+  private static long minStreamsAndWatches(long heapBytes) {
+    return heapBytes / 16;
+  }
+
   /** Long-lived calls and watches together. They count as state for a checkpoint's backlog. */
   public static long streamsAndWatches(long heapBytes, long stateAndConnectionBytes) {
-    return Math.max(heapBytes / 16, heapBytes / 4 * 3 - stateAndConnectionBytes);
+    return Math.max(
+        minStreamsAndWatches(heapBytes), longLived(heapBytes) - stateAndConnectionBytes);
   }
 
   /**
@@ -158,9 +168,16 @@ public final class MemoryPlan {
     return Math.max(heapBytes / 16, heapBytes / 16 * 13 - 2 * RUNTIME_BYTES - stateBytes);
   }
 
-  /** What connections may grow to through use, before the newest are sent away. */
-  public static long busyConnections(long heapBytes, long stateBytes) {
-    long left = heapBytes / 8 * 7 - RUNTIME_BYTES - stateBytes;
+  /**
+   * What connections may grow to through use, before the newest are sent away. Long-lived calls and
+   * watches reduce it only by what they take beyond their least share, so admitting one never costs
+   * a client its connection.
+   */
+  public static long busyConnections(long heapBytes, long stateBytes, long streamBytes) {
+    long left =
+        longLived(heapBytes)
+            - stateBytes
+            - Math.max(0, streamBytes - minStreamsAndWatches(heapBytes));
     return Math.max(left, connections(heapBytes, stateBytes) / 8 * 9);
   }
 

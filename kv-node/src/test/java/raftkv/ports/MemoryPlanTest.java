@@ -41,6 +41,25 @@ class MemoryPlanTest {
     assertThat(direct - clients).isGreaterThanOrEqualTo(direct / 16 * 3);
   }
 
+  /**
+   * Whichever come first, the others get only what is left. Above 1 GiB, the connections' least
+   * share decides.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {256, 512, 1_000})
+  void connectionsAndWatchesTogetherFitBesideAHalfFullStore(long megabytes) {
+    long heap = megabytes << 20;
+    long state = heap / 16 * 9;
+    long connectionsFirst = MemoryPlan.busyConnections(heap, state, 0);
+    long watchesSecond = MemoryPlan.streamsAndWatches(heap, state + connectionsFirst);
+    long watchesFirst = heap / 8;
+    long connectionsSecond = MemoryPlan.busyConnections(heap, state, watchesFirst);
+
+    assertThat(state + connectionsFirst + watchesSecond).isLessThan(heap / 16 * 15);
+    assertThat(state + watchesFirst + connectionsSecond).isLessThan(heap / 16 * 15);
+    assertThat(MemoryPlan.busyConnections(heap, state, watchesSecond)).isEqualTo(connectionsFirst);
+  }
+
   private static long data(long heap, long index) {
     long caches = 4 * MemoryPlan.logCache(heap) + MemoryPlan.valueCache(heap);
     return index + MemoryPlan.history(heap, index) + caches + MemoryPlan.stateHashes(heap);

@@ -131,7 +131,9 @@ final class ClientLimit {
   private long mostClients() {
     // Clients that come are assumed to be like those that are there.
     long tables = netty.inbound().headerTableBytes() / Math.max(FEW, netty.connections().clients());
-    return MemoryPlan.busyConnections(heapBytes, stateBytes) / (bytesPerClient + tables);
+    long streamBytes = netty.inbound().streamHeap().usedBytes();
+    return MemoryPlan.busyConnections(heapBytes, stateBytes, streamBytes)
+        / (bytesPerClient + tables);
   }
 
   /** How many more files and connections this process may open, {@code MAX_VALUE} if unknown. */
