@@ -72,7 +72,7 @@ final class StuckFollowerTest extends ValueCluster {
     }
 
     assertThat(secondsWithContact()).isBetween(34, 36);
-    assertThat(contact).as("clients do not retry as at a starting node").isEqualTo(Contact.LOST);
+    assertThat(contact).isEqualTo(Contact.STUCK);
 
     network.loses = (from, message) -> false;
     pass(2_000);

@@ -6,14 +6,17 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import raftkv.net.inbound.AbortableCall;
 import raftkv.node.contract.Requests.Contact;
 import raftkv.ports.EventLoop;
+import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
+import raftkv.proto.kv.v1.KvServiceGrpc;
 
 /**
  * Implements the {@code hasleader} metadata, by which a client asks to be turned away from a node
@@ -26,6 +29,11 @@ import raftkv.proto.etcd.lock.LockGrpc;
  * Lock} and {@code Campaign} fail too; their handlers see a cancellation. Other calls in flight run
  * to their deadline, because a write may still commit.
  *
+ * <p>A node that is {@linkplain Contact#STUCK stuck} also turns away the calls without {@code
+ * hasleader} that wait for a change. Go's mutex waits with such a watch, and may renew its lease
+ * through another node, so it would block the lock's queue indefinitely. These calls get a plain
+ * UNAVAILABLE, after which etcd's clients resume a watch on their next endpoint.
+ *
  * <p>Owned by the loop.
  */
 public final class LeaderGuard implements ServerInterceptor {
@@ -33,8 +41,15 @@ public final class LeaderGuard implements ServerInterceptor {
       Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final int CALLS_PER_TURN = 256;
+  private static final Status STUCK =
+      Status.UNAVAILABLE.withDescription("this node is stuck: use another one");
+
+  /** The methods that wait for a change of the state, for any length of time. */
   private static final Set<String> WAITING_METHODS =
       Set.of(
+          KvServiceGrpc.getWatchMethod().getFullMethodName(),
+          WatchGrpc.getWatchMethod().getFullMethodName(),
+          ElectionGrpc.getObserveMethod().getFullMethodName(),
           LockGrpc.getLockMethod().getFullMethodName(),
           ElectionGrpc.getCampaignMethod().getFullMethodName());
 
@@ -51,7 +66,13 @@ public final class LeaderGuard implements ServerInterceptor {
 
   private final EventLoop loop;
   private final Wording wording;
-  private final Set<AbortableCall<?, ?>> open = new LinkedHashSet<>();
+
+  /** The open long-lived calls with {@code hasleader}. */
+  private final Set<AbortableCall<?, ?>> needLeader = new LinkedHashSet<>();
+
+  /** The open calls of {@link #WAITING_METHODS} without {@code hasleader}. */
+  private final Set<AbortableCall<?, ?>> needProgress = new LinkedHashSet<>();
+
   private Contact contact = Contact.PRESENT;
 
   /** Creates a guard that lets all calls pass until {@link #onContact} says otherwise. */
@@ -81,22 +102,33 @@ public final class LeaderGuard implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    if (!"true".equals(headers.get(HAS_LEADER))) {
+    boolean needsLeader = "true".equals(headers.get(HAS_LEADER));
+    if (!needsLeader && !waits(call.getMethodDescriptor())) {
       return next.startCall(call, headers);
     }
-    if (contact != Contact.PRESENT) {
-      AbortableCall.of(call).abort(wording.error(contact == Contact.LOST, false));
+    if (turnsAway(needsLeader)) {
+      AbortableCall.of(call).abort(error(needsLeader, false));
       return AbortableCall.ignoring();
     }
     ServerCall.Listener<Q> handler = next.startCall(call, headers);
     return isLongLived(call.getMethodDescriptor())
-        ? track(AbortableCall.of(call), handler)
+        ? track(needsLeader ? needLeader : needProgress, AbortableCall.of(call), handler)
         : handler;
   }
 
-  /** Keeps the call in {@link #open} until it ends. */
-  private <Q> ServerCall.Listener<Q> track(
-      AbortableCall<Q, ?> call, ServerCall.Listener<Q> handler) {
+  private boolean turnsAway(boolean needsLeader) {
+    return needsLeader ? contact != Contact.PRESENT : contact == Contact.STUCK;
+  }
+
+  private StatusRuntimeException error(boolean needsLeader, boolean hasStarted) {
+    return needsLeader
+        ? wording.error(contact != Contact.NEVER_MADE, hasStarted)
+        : STUCK.asRuntimeException();
+  }
+
+  /** Keeps the call in the set until it ends. */
+  private static <Q> ServerCall.Listener<Q> track(
+      Set<AbortableCall<?, ?>> open, AbortableCall<Q, ?> call, ServerCall.Listener<Q> handler) {
     open.add(call);
     return new SimpleForwardingServerCallListener<>(handler) {
       @Override
@@ -114,27 +146,31 @@ public final class LeaderGuard implements ServerInterceptor {
   }
 
   private static boolean isLongLived(MethodDescriptor<?, ?> method) {
-    return method.getType() != MethodDescriptor.MethodType.UNARY
-        || WAITING_METHODS.contains(method.getFullMethodName());
+    return method.getType() != MethodDescriptor.MethodType.UNARY || waits(method);
+  }
+
+  private static boolean waits(MethodDescriptor<?, ?> method) {
+    return WAITING_METHODS.contains(method.getFullMethodName());
   }
 
   /** Ends the open calls in batches, so that the loop stays responsive. */
   private void abortLater() {
-    if (contact != Contact.PRESENT && !open.isEmpty()) {
+    if (contact != Contact.PRESENT) {
       loop.schedule(this::abortBatch, 0);
     }
   }
 
   private void abortBatch() {
-    if (contact != Contact.PRESENT) {
-      open.stream().limit(CALLS_PER_TURN).toList().forEach(this::abort);
-      abortLater();
+    boolean needsLeader = !needLeader.isEmpty();
+    Set<AbortableCall<?, ?>> open = needsLeader ? needLeader : needProgress;
+    if (open.isEmpty() || !turnsAway(needsLeader)) {
+      return;
     }
-  }
-
-  private void abort(AbortableCall<?, ?> call) {
-    if (open.remove(call) && call.isOpen()) {
-      call.abort(wording.error(contact == Contact.LOST, true));
+    for (AbortableCall<?, ?> call : open.stream().limit(CALLS_PER_TURN).toList()) {
+      if (open.remove(call) && call.isOpen()) {
+        call.abort(error(needsLeader, true));
+      }
     }
+    abortLater();
   }
 }

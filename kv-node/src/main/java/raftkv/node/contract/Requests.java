@@ -20,14 +20,16 @@ import raftkv.raft.NodeId;
  * method returns.
  */
 public interface Requests {
-  /** Whether clients that require a leader should leave this node. */
+  /** Whether clients should leave this node. */
   enum Contact {
     /** The node reaches a leader, or may be about to. It can be behind. */
     PRESENT,
     /** It has not served since its start, and hears no leader that lets it serve. */
     NEVER_MADE,
     /** It has been cut off for longer than an election takes. */
-    LOST
+    LOST,
+    /** It has long made no progress, although another voter is ready. */
+    STUCK
   }
 
   /** Writes through the cluster's leader, on this or another node. */

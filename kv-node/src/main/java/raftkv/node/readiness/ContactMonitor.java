@@ -80,12 +80,16 @@ final class ContactMonitor {
   }
 
   /** Called once a turn. Reports a change to the listeners. */
-  void check(boolean hasServed) {
+  void check(boolean hasServed, boolean isStuck) {
     // A node that is not a member refuses all calls itself, and a single node has no peer to lose.
     if (context.state.refusal() != null || (context.raft.isLeader() && context.peers().isEmpty())) {
       record(context.awakeNanos());
     }
     Contact missing = hasServed ? Contact.LOST : Contact.NEVER_MADE;
+    if (isStuck) {
+      // Also before it has served: clients would retry indefinitely at a node that is starting.
+      missing = Contact.STUCK;
+    }
     Contact now = context.awakeNanos() - evidenceNanos < limitNanos() ? Contact.PRESENT : missing;
     if (context.state.isRaiseOverdue()) {
       // Its watches would stay silent until an operator acts.

@@ -120,8 +120,7 @@ public final class Readiness {
     checkPort();
     boolean isStuck = progress.isStuck() && voters.anyBut(context.self(), context.now());
     context.state.setStuck(isStuck);
-    // Clients would retry indefinitely at a node that claims to be starting.
-    contact.check(hasServed || isStuck);
+    contact.check(hasServed, isStuck);
   }
 
   private void checkPort() {

@@ -23,20 +23,35 @@ import raftkv.node.contract.Requests.Contact;
 import raftkv.node.turn.NodeState;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
+import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.WatchGrpc;
 import raftkv.proto.etcd.election.ElectionGrpc;
 import raftkv.proto.etcd.lock.LockGrpc;
+import raftkv.proto.kv.v1.KvServiceGrpc;
 
 class LeaderGuardTest {
   private static final String NO_LEADER = "UNAVAILABLE: etcdserver: no leader";
   private static final String STARTING = "UNAVAILABLE: etcdserver: server is starting";
+  private static final String STUCK = "UNAVAILABLE: this node is stuck: use another one";
 
   private final VirtualTime time = new VirtualTime();
   private final LeaderGuard guard = new LeaderGuard(time.new Loop(), EtcdErrors::leaderless);
 
   static Stream<MethodDescriptor<?, ?>> longLived() {
+    return Stream.concat(Stream.of(LeaseGrpc.getLeaseKeepAliveMethod()), waiting());
+  }
+
+  static Stream<MethodDescriptor<?, ?>> notWaiting() {
     return Stream.of(
         LeaseGrpc.getLeaseKeepAliveMethod(),
+        MaintenanceGrpc.getSnapshotMethod(),
+        KVGrpc.getRangeMethod(),
+        LockGrpc.getUnlockMethod());
+  }
+
+  static Stream<MethodDescriptor<?, ?>> waiting() {
+    return Stream.of(
+        KvServiceGrpc.getWatchMethod(),
         WatchGrpc.getWatchMethod(),
         ElectionGrpc.getObserveMethod(),
         ElectionGrpc.getCampaignMethod(),
@@ -57,6 +72,50 @@ class LeaderGuardTest {
 
     assertThat(call.events).containsExactly("started", NO_LEADER, "cancelled");
     assertThat(plain.events).containsExactly("started");
+  }
+
+  @ParameterizedTest
+  @MethodSource("waiting")
+  void stuckNodeAlsoEndsWaitingCallsThatRequireNoLeader(MethodDescriptor<?, ?> method) {
+    Recorded<?, ?> call = new Recorded<>(method, true);
+    Recorded<?, ?> plain = new Recorded<>(method, false);
+
+    report(Contact.STUCK);
+
+    assertThat(call.events).containsExactly("started", NO_LEADER, "cancelled");
+    assertThat(plain.events).containsExactly("started", STUCK, "cancelled");
+    assertThat(new Recorded<>(method, true).events).containsExactly(NO_LEADER);
+    assertThat(new Recorded<>(method, false).events).containsExactly(STUCK);
+
+    report(Contact.LOST);
+    assertThat(new Recorded<>(method, false).events).containsExactly("started");
+  }
+
+  @ParameterizedTest
+  @MethodSource("notWaiting")
+  void stuckNodeKeepsOtherCallsThatRequireNoLeader(MethodDescriptor<?, ?> method) {
+    Recorded<?, ?> plain = new Recorded<>(method, false);
+
+    report(Contact.STUCK);
+
+    assertThat(plain.events).containsExactly("started");
+    assertThat(new Recorded<>(method, false).events).containsExactly("started");
+  }
+
+  @Test
+  void stuckNodeEndsCallsInBatchesAndStopsWhenItRecovers() {
+    var calls =
+        Stream.generate(() -> new Recorded<>(WatchGrpc.getWatchMethod(), false))
+            .limit(600)
+            .toList();
+
+    guard.onContact(Contact.STUCK);
+    time.new Loop().schedule(() -> guard.onContact(Contact.PRESENT), 0);
+    time.pass(MILLI);
+    assertThat(calls).filteredOn(call -> call.events.contains(STUCK)).hasSize(256);
+
+    report(Contact.STUCK);
+    assertThat(calls).allMatch(call -> call.events.contains(STUCK));
   }
 
   @ParameterizedTest
