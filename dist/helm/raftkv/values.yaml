@@ -27,13 +27,14 @@ storage:
 # Additional environment variables for kv-server, such as KV_HEAP or KV_LOG_LEVEL.
 env: {}
 
-# A Secret whose key "secret" is the cluster secret. By default, `helm install` generates NAME-cluster-secret. Set it
-# if you deploy with `helm template`, as Argo CD does, which would generate a different secret each time.
+# A Secret whose key "secret" is the cluster secret. By default, `helm install` generates NAME-cluster-secret. `helm template`
+# and Argo CD require it, because they would generate a different secret each time.
 clusterSecret: ""
 
 # Who can reach ports 9001 and 9201. The network plugin must enforce NetworkPolicies.
 networkPolicy:
-  # true: only this namespace and `from`. false: everyone. Unless TLS is required, you must choose.
+  # true: admits this namespace and `from`. false: creates no policy, so everyone can connect unless you have your own.
+  # Unless TLS is required, you must choose.
   enabled: null
   # Further peers, as in a NetworkPolicy: namespaceSelector, podSelector or ipBlock.
   from: []

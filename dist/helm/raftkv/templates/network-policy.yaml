@@ -6,7 +6,7 @@
   {{- if $policy.from }}
     {{- fail "networkPolicy.from needs networkPolicy.enabled=true" }}
   {{- else if or (not .Values.tls.enabled) $isTlsRelaxed }}
-    {{- fail "without required TLS, every pod in Kubernetes can reach the keys. Set networkPolicy.enabled=true to admit only this namespace and networkPolicy.from, or networkPolicy.enabled=false to admit all: see 'Who can connect' in docs/kubernetes.md" }}
+    {{- fail "without required TLS, every pod in Kubernetes can reach the keys. Set networkPolicy.enabled=true to admit only this namespace and networkPolicy.from, or networkPolicy.enabled=false to create no policy, as when you have your own: see 'Who can connect' in docs/kubernetes.md" }}
   {{- end }}
 {{- else if $policy.enabled }}
 apiVersion: networking.k8s.io/v1
