@@ -56,6 +56,8 @@ final class JoinedServerTest {
   @Test
   void grownClusterRestartsAndRepairsALogWithoutPeersOrJoin() throws Exception {
     found();
+    awaitHealth(
+        1, "not serving: forming: waiting for a response from 127.0.0.1:" + cluster.port(2));
     join();
     awaitHealth(2, "serving");
     put();

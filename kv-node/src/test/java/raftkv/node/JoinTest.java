@@ -206,10 +206,10 @@ final class JoinTest extends MemberCluster {
   }
 
   @Test
-  void aSilentJoinAddressDelaysFormationOnlyBriefly() {
-    found(1);
-    cutOff(startIdle(2, address(2)));
-    joinThrough(node(1), address(2)).start();
+  void aSilentAddressThatIsNotRequiredDelaysFormationOnlyBriefly() {
+    foundToGrow();
+    cutOff(startIdle(2, "service:9001"));
+    node(1).start();
 
     pass(1_900);
     assertThat(leads(node(1))).isFalse();

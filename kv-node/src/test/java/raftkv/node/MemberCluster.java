@@ -80,10 +80,14 @@ abstract class MemberCluster extends KvCluster {
     lead(node(1));
   }
 
-  /** Creates a sole founder that may grow. As in the Helm chart, it has a Service to ask. */
+  /**
+   * Creates a sole founder that may grow. As in the Helm chart with one replica, it has a Service
+   * to ask, and requires only itself.
+   */
   void foundToGrow() {
     found(1);
-    JoinSettings join = new JoinSettings(List.of("service:9001"), address(1), false, false);
+    List<String> all = List.of(address(1), "service:9001");
+    JoinSettings join = new JoinSettings(all, List.of(address(1)), address(1), false, false);
     node(1).tuning = config -> config.withJoin(join);
   }
 

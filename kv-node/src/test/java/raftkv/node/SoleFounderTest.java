@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.node.contract.MemberRequest.Add;
 import raftkv.node.contract.MemberRequest.Promote;
 import raftkv.node.contract.MemberRole;
@@ -47,6 +49,15 @@ final class SoleFounderTest extends MemberCluster {
   }
 
   @Test
+  void itDoesNotWaitForItsOwnAddress() {
+    found(1);
+    JoinSettings unreachable = new JoinSettings(List.of("nat:9001"), "nat:9001", false, false);
+    node(1).tuning = config -> config.withJoin(unreachable);
+
+    assertServes(start(node(1)));
+  }
+
+  @Test
   void itTakesAReplicaButDoesNotPromoteIt() {
     form(1);
     joinAsReplica(2);
@@ -75,22 +86,24 @@ final class SoleFounderTest extends MemberCluster {
     assertServes(joinAsVoter(3));
   }
 
-  @Test
-  void aWipedSoleFounderWaitsForRequiredNodesAndRejoins() {
+  @ParameterizedTest
+  @ValueSource(strings = {"--join-required", "--join"})
+  void aWipedSoleFounderWaitsForRequiredNodesAndRejoins(String option) {
     formToGrow();
     List<KvNode> others = List.of(joinAsVoter(2), joinAsVoter(3));
     write(node(1), put("kept"));
     pass(200);
     running().toList().forEach(KvNode::kill);
 
-    KvNode wiped = start(requireAllThree(create(1)));
+    KvNode wiped = create(1);
+    start(option.equals("--join") ? joinAllThree(wiped) : requireAllThree(wiped));
     for (int starts = 0; starts < 2; starts++) {
       wiped.restart();
       pass(20_000);
       assertThat(wiped.status().raft().lastIndex()).isZero();
       assertThat(wiped.status().condition().text())
           .startsWith("forming")
-          .contains(address(2), address(3));
+          .contains(address(2), address(3), "start each, or remove it from " + option + " if");
     }
     others.forEach(KvNode::start);
 
@@ -99,10 +112,11 @@ final class SoleFounderTest extends MemberCluster {
   }
 
   @Tag("long")
-  @Test
-  void aSoleFounderFormsOnceEveryRequiredNodeHasSaidThatItIsBlank() {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aSoleFounderFormsOnceEveryRequiredNodeHasSaidThatItIsBlank(boolean hasJoinRequired) {
     found(1);
-    start(requireAllThree(node(1)));
+    start(hasJoinRequired ? requireAllThree(node(1)) : joinAllThree(node(1)));
     startJoiner(2);
     pass(10_000);
     assertThat(node(1).status().condition().text()).contains(address(3)).doesNotContain(address(2));
@@ -125,6 +139,12 @@ final class SoleFounderTest extends MemberCluster {
     assertThat(warnings.stream().filter(line -> line.contains("tolerate no failure")))
         .map(line -> line.substring(line.indexOf("node=")))
         .containsExactly("node=1", "node=2");
+  }
+
+  private KvNode joinAllThree(KvNode node) {
+    List<String> all = List.of(address(1), address(2), address(3));
+    node.tuning = config -> config.withJoin(new JoinSettings(all, node.address, false, false));
+    return node;
   }
 
   /** As in the Helm chart, whose Service leads nowhere until a pod is ready. */

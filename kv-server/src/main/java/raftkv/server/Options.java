@@ -110,7 +110,8 @@ final class Options {
       split = ",",
       description =
           "Join a running cluster through any of these members, given as host:port or a local"
-              + " port. With --peers, only the nodes listed there may form a new cluster.")
+              + " port. With --peers, only the nodes listed there may form a new cluster. A sole"
+              + " founder without --join-required first waits for all these addresses.")
   List<String> join = new ArrayList<>();
 
   @Option(

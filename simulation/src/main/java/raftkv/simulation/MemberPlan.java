@@ -32,7 +32,7 @@ record MemberPlan(int machines, int founders, boolean foundersJoin) {
     Launch launch = Launch.founder(node, founders);
     if (founders == 1 && machines > 1) {
       // It would refuse to grow without another address to ask.
-      return launch.joining(List.of(Launch.firstAddress(new NodeId(2))));
+      return launch.joining(List.of(launch.address(), Launch.firstAddress(new NodeId(2))));
     }
     return foundersJoin
         ? launch.joining(launch.founders().stream().map(Launch::firstAddress).toList())

@@ -170,42 +170,47 @@ final class Joiner {
 
   /** A node that does not respond may hold the data of a cluster that this founder has lost. */
   private void decideFormation() {
-    List<String> silent =
-        settings.addresses().stream()
-            .filter(
-                address ->
-                    Objects.requireNonNull(attempts.get(address)).result() == Result.NO_RESPONSE)
-            .toList();
-    List<String> awaited = silent.stream().filter(settings.required()::contains).toList();
     if (mayForm || !isFounder()) {
       return;
-    } else if (!awaited.isEmpty()) {
-      holdFormation(awaited);
-      return;
     }
-    boolean isSoleFounder = context.config.raft().founders().size() == 1;
-    if (isSoleFounder && !silent.isEmpty() && settings.required().isEmpty()) {
-      LOG.warn(
-          "forming a new cluster without a response from {}: to wait for nodes that may belong to"
-              + " an existing one, list them in --join-required node={}",
-          String.join(", ", silent),
-          context.self());
+    // Several founders hold each other back. A sole founder has only these responses to go by.
+    boolean awaitsAll =
+        context.config.raft().founders().size() == 1 && settings.required().isEmpty();
+    List<String> awaited =
+        (awaitsAll ? otherAddresses() : settings.required())
+            .stream().distinct().filter(this::isSilent).toList();
+    if (!awaited.isEmpty()) {
+      holdFormation(awaited, awaitsAll ? "--join" : "--join-required");
+      return;
     }
     mayForm = true;
     formationObstacle = null;
     context.raft.allowFormation(true);
   }
 
-  private void holdFormation(List<String> awaited) {
+  /** A node may be unable to reach its own address, as behind a NAT. */
+  private List<String> otherAddresses() {
+    return settings.addresses().stream()
+        .filter(address -> !address.equalsIgnoreCase(settings.advertised()))
+        .toList();
+  }
+
+  private boolean isSilent(String address) {
+    return Objects.requireNonNull(attempts.get(address)).result() == Result.NO_RESPONSE;
+  }
+
+  private void holdFormation(List<String> awaited, String option) {
     Condition obstacle =
         new Condition(
             Condition.Kind.FORMING,
             "waiting for a response from "
                 + String.join(", ", awaited)
-                + ", which may belong to an existing cluster");
+                + ", which may belong to an existing cluster: start each, or remove it from "
+                + option
+                + " if it has no data");
     if (!obstacle.equals(formationObstacle)) {
       formationObstacle = obstacle;
-      LOG.warn("{} (--join-required) node={}", obstacle, context.self());
+      LOG.warn("{} node={}", obstacle, context.self());
     }
   }
 

@@ -6,7 +6,8 @@ import java.util.List;
  * How a node with an empty log asks to become a member (safety rule 13.15).
  *
  * @param addresses where to find the cluster, as {@code host:port}; empty if the node never asks
- * @param required those of the addresses that must respond before a founder forms a cluster
+ * @param required those of the addresses that must respond before a founder forms a cluster. If
+ *     there are none, a sole founder requires all but its own
  * @param advertised where the other members reach this node
  * @param replace whether to take over the id of a member that no longer responds
  * @param replica whether to stay a learner

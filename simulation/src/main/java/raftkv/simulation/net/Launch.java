@@ -34,6 +34,11 @@ public record Launch(
     return "node" + node + ":" + (9_000 + node.value());
   }
 
+  /** {@code --join-required}. A sole founder starts alone, so it requires only itself. */
+  public List<String> required() {
+    return founders.size() == 1 ? join.stream().filter(address::equals).toList() : List.of();
+  }
+
   /** What these options tell the address book of that node. */
   AddressBook.Settings<String> addresses(NodeId self) {
     Map<NodeId, String> known = new TreeMap<>();

@@ -94,7 +94,12 @@ public record NodeTuning(
         .withUpgradeDelay(0)
         .withColdStart(startsCold)
         .withJoin(
-            new JoinSettings(launch.join(), launch.address(), launch.replace(), launch.replica()))
+            new JoinSettings(
+                launch.join(),
+                launch.required(),
+                launch.address(),
+                launch.replace(),
+                launch.replica()))
         .withLog(new LogPolicy(retainedBytes, 4 * MIN_SEGMENTS * segmentBytes))
         .withSnapshots(
             new SnapshotPolicy(
