@@ -12,11 +12,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import raftkv.net.inbound.AbortableCall;
 import raftkv.node.contract.Requests.Contact;
+import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.ports.EventLoop;
-import raftkv.proto.etcd.WatchGrpc;
-import raftkv.proto.etcd.election.ElectionGrpc;
-import raftkv.proto.etcd.lock.LockGrpc;
-import raftkv.proto.kv.v1.KvServiceGrpc;
 
 /**
  * Implements the {@code hasleader} metadata, by which a client asks to be turned away from a node
@@ -44,15 +41,6 @@ public final class LeaderGuard implements ServerInterceptor {
   private static final Status STUCK =
       Status.UNAVAILABLE.withDescription("this node is stuck: use another one");
 
-  /** The methods that wait for a change of the state, for any length of time. */
-  private static final Set<String> WAITING_METHODS =
-      Set.of(
-          KvServiceGrpc.getWatchMethod().getFullMethodName(),
-          WatchGrpc.getWatchMethod().getFullMethodName(),
-          ElectionGrpc.getObserveMethod().getFullMethodName(),
-          LockGrpc.getLockMethod().getFullMethodName(),
-          ElectionGrpc.getCampaignMethod().getFullMethodName());
-
   /** Words the error for one API. */
   public interface Wording {
     /**
@@ -70,7 +58,7 @@ public final class LeaderGuard implements ServerInterceptor {
   /** The open long-lived calls with {@code hasleader}. */
   private final Set<AbortableCall<?, ?>> needLeader = new LinkedHashSet<>();
 
-  /** The open calls of {@link #WAITING_METHODS} without {@code hasleader}. */
+  /** The open calls of the kind {@link CallKind#WAITING} without {@code hasleader}. */
   private final Set<AbortableCall<?, ?>> needProgress = new LinkedHashSet<>();
 
   private Contact contact = Contact.PRESENT;
@@ -150,7 +138,7 @@ public final class LeaderGuard implements ServerInterceptor {
   }
 
   private static boolean waits(MethodDescriptor<?, ?> method) {
-    return WAITING_METHODS.contains(method.getFullMethodName());
+    return ConnectionGuard.kindOf(method) == CallKind.WAITING;
   }
 
   /** Ends the open calls in batches, so that the loop stays responsive. */
