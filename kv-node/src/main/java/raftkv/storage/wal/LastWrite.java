@@ -15,7 +15,7 @@ import raftkv.raft.Bytes;
  *   at the end of the chain                                  verdict
  *   a sector of zeros, but for a few flipped bits            torn, or nothing was written
  *   a batch whose first bad entry touches a sector of zeros  torn
- *   a batch with only sectors of zeros after that entry      torn: the write call was cut short
+ *   only zeros after that entry, and at least one sector     torn: the write call was cut short
  *   anything else                                            damaged
  * </pre>
  *
@@ -45,9 +45,11 @@ final class LastWrite {
       int size = EntryCodec.intactSizeAt(bytes, at, end);
       if (size < 0) {
         int claimed = EntryCodec.lengthOfFirst(Bytes.wrap(bytes, at, end - at));
-        int behind = Layout.roundUp(at + Math.max(claimed, EntryCodec.HEADER_BYTES), Layout.SECTOR);
+        int next = at + Math.max(claimed, EntryCodec.HEADER_BYTES);
+        int behind = Layout.roundUp(next, Layout.SECTOR);
+        // A write that was cut short in this entry has neither later entries nor its padding.
         return hasZeroSector(segment, at, behind)
-            || (behind < end && setBytes(segment, behind, end) == 0);
+            || (behind < end && setBytes(segment, next, Layout.roundUp(end, Layout.SECTOR)) == 0);
       }
       at += size;
     }

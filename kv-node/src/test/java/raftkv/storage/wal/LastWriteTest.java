@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.ExitCode;
 import raftkv.errors.StorageFailure;
 import raftkv.ports.EntryCodec;
@@ -30,9 +32,7 @@ final class LastWriteTest {
   private static final int ENTRIES = BATCH + RecordHeader.SIZE_BYTES;
   private static final LogEntry FIRST = entry(1, 1, 50);
   private static final LogEntry TEXT = entry(2, 1, 700);
-  private static final LogEntry ZEROS =
-      new EntryCodec()
-          .encode(new LogPosition(3, 1), EntryKind.COMMAND, Bytes.wrap(new byte[1_400]));
+  private static final LogEntry ZEROS = command(3, new byte[1_400]);
   private static final List<LogEntry> LAST = List.of(TEXT, ZEROS, entry(4, 1, 700));
   private static final int SECTORS = 6;
 
@@ -61,14 +61,33 @@ final class LastWriteTest {
     int headers = RecordHeader.SIZE_BYTES + EntryCodec.HEADER_BYTES;
     byte[] body = new byte[Layout.SECTOR - headers + 4];
     Arrays.fill(body, 0, body.length - 4, (byte) 'x');
-    LogEntry last =
-        new EntryCodec().encode(new LogPosition(2, 1), EntryKind.COMMAND, Bytes.wrap(body));
+
+    assertFlipInFirstEntryIsDamage(List.of(command(2, body)));
+  }
+
+  /** The write ends just inside a sector, or at its end, where there is no room for padding. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 4, Layout.SECTOR})
+  void aFlippedBitIsDamageThoughTheNextEntryHasOnlyZerosInTheLastSector(int zeros) {
+    LogEntry first = entry(2, 1, 50);
+    int before = RecordHeader.SIZE_BYTES + first.sizeBytes() + EntryCodec.HEADER_BYTES;
+    byte[] body = new byte[Layout.SECTOR - before + zeros];
+    Arrays.fill(body, 0, body.length - zeros, (byte) 'x');
+
+    assertFlipInFirstEntryIsDamage(List.of(first, command(3, body)));
+  }
+
+  private static LogEntry command(long index, byte[] body) {
+    return new EntryCodec().encode(new LogPosition(index, 1), EntryKind.COMMAND, Bytes.wrap(body));
+  }
+
+  private static void assertFlipInFirstEntryIsDamage(List<LogEntry> last) {
     MemoryDisk disk = new MemoryDisk();
     WalFixture node = new WalFixture(disk, WalFixture.MEDIUM);
     node.appendAndRun(write(1, term(1), List.of(FIRST), 0));
-    node.appendAndRun(write(2, term(1), List.of(last), 0));
+    node.appendAndRun(write(2, term(1), last, 0));
     byte[] file = disk.contents(FILE);
-    file[BATCH + headers] ^= 1;
+    file[ENTRIES + EntryCodec.HEADER_BYTES] ^= 1;
     MemoryDisk damaged = disk.afterPowerCut(PowerCutOutcome.none());
     damaged.damage(FILE, file);
 
