@@ -90,7 +90,7 @@ install_test_programs() {
   [ "$(id -u)" = 0 ] || die "needs root, to mount file systems and to create network namespaces"
   from_debian mkfs.ext4=e2fsprogs mkfs.btrfs=btrfs-progs mkfs.xfs=xfsprogs promtool=prometheus busybox=busybox-static \
     chromium=chromium rclone=rclone ip=iproute2 openssl=openssl curl=curl script=bsdutils npm=npm jq=jq ps=procps \
-    /usr/bin/time=time
+    /usr/bin/time=time luajit=luajit /usr/share/lua/5.1/cjson=lua-cjson
   bench/peers.sh etcd etcdctl
   from_conda target/consul consul
   from_conda target/compose docker-compose

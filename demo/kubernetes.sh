@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a real Kubernetes control plane on the client ports of three nodes: stores Secrets, restarts
 # kube-apiserver, kills the leader, scales a Deployment, and reverts the deletion of all Secrets. The nodes are a
-# restored cluster, so Kubernetes gets resource versions of 16 digits.
+# restored cluster, so Kubernetes gets resource versions of 13 or 14 digits.
 #
 #   demo/kubernetes.sh [--megabytes N] [--heap SIZE] [--keep]
 #
@@ -59,7 +59,7 @@ if [ -n "$heap" ]; then export KV_HEAP=$heap KV_DIRECT=$((${heap%m} / 2))m; fi
 
 # --- the store
 
-# Leaves node 1 with the restored data of a new node, at an index near the clock in microseconds.
+# Leaves node 1 with the restored data of a new node, at an index that follows the clock.
 restore_first_node() {
   nodes=1 node_start 1
   KV_ENDPOINTS=127.0.0.1:${ports[1]} await_healthy
@@ -72,7 +72,7 @@ restore_first_node() {
 check_resource_version() {
   local version
   version=$(kubectl get namespace default --output 'jsonpath={.metadata.resourceVersion}')
-  check "digits of the resource version $version" ${#version} 16
+  check "the resource version $version has 13 or 14 digits" $((${#version} == 13 || ${#version} == 14)) 1
 }
 
 # --- the workload

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -35,8 +36,12 @@ final class OfflineTools {
   private static final Pattern LOST_KEY = Pattern.compile("lost key: (\\S+)");
   private static final Pattern UNCERTAIN_KEY = Pattern.compile("uncertain key: (\\S+)");
 
-  /** The tools' clock, by which a restored cluster begins at the index 1.8e15. */
-  private static final long NOW_MILLIS = 1_800_000_000_000L;
+  /** As high as in the clusters that release 1.8.0 has restored. */
+  private static final long FIRST_INDEX = 1_800_000_000_000_000L;
+
+  /** The tools' clock, by which a restored cluster begins at that index. */
+  private static final long NOW_MILLIS =
+      Instant.parse("2026-01-01T00:00:00Z").toEpochMilli() + FIRST_INDEX / 100;
 
   private final SimWorld world;
 
@@ -136,7 +141,7 @@ final class OfflineTools {
         files.put(String.valueOf(path.getFileName()), Files.readAllBytes(path));
       }
     }
-    return new RestoredCluster(world, files).serve(NOW_MILLIS * 1_000);
+    return new RestoredCluster(world, files).serve(FIRST_INDEX);
   }
 
   /** An observer whose methods do nothing. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
@@ -14,6 +15,7 @@ import io.etcd.jetcd.options.DeleteOption;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.LeaseOption;
 import io.etcd.jetcd.options.PutOption;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,6 +68,42 @@ class EtcdImportIT {
         assertContinuesAfter(revision, imported);
       }
     }
+  }
+
+  /** LuaJIT and lua-cjson print 14 digits of a number, so they would round a longer revision. */
+  @Test
+  void luaWatchesFromTheNextRevisionOfAnImportedAndOfARestoredCluster() throws Exception {
+    assumeTrue(Files.exists(Path.of("/usr/share/lua/5.1/cjson")), "install luajit and lua-cjson");
+    Path file = directory.resolve("snapshot.db");
+    try (RealEtcd etcd = RealEtcd.start(directory)) {
+      Etcdctl etcdctl = new Etcdctl(etcd.endpoints().subList(0, 1), directory);
+      etcdctl.awaitKeys("/", 0);
+      assertThat(etcdctl.call("", "snapshot", "save", file.toString()).exitCode()).isZero();
+    }
+    for (String name : List.of("imported", "restored")) {
+      try (Cluster cluster = Cluster.of(1, Files.createDirectory(directory.resolve(name)))) {
+        restore(file, cluster.node(1));
+        cluster.startAll();
+        cluster.awaitHealthy();
+        Etcdctl etcdctl = new Etcdctl(cluster.endpoints(), directory);
+        assertLuaSendsNextRevision(etcdctl.run("get", "route", "--write-out=json"));
+        assertThat(etcdctl.call("", "snapshot", "save", file.toString()).exitCode()).isZero();
+      }
+    }
+  }
+
+  private void assertLuaSendsNextRevision(String response) {
+    String script =
+        """
+        local cjson = require "cjson"
+        local next = cjson.decode(os.getenv("RESPONSE")).header.revision + 1
+        io.write(cjson.encode({start_revision = next}), " ", tostring(next))
+        """;
+    List<String> command = List.of("luajit", "-e", script);
+    Program lua = Program.run(directory, Map.of("RESPONSE", response), PATIENCE, command);
+
+    long next = Long.parseLong(response.replaceAll("(?s).*\"revision\":(\\d+).*", "$1")) + 1;
+    assertThat(lua.out()).as(lua.err()).isEqualTo("{\"start_revision\":" + next + "} " + next);
   }
 
   @Test

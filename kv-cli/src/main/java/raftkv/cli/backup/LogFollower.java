@@ -36,7 +36,7 @@ final class LogFollower {
 
   /**
    * No restored cluster has a lower index. Its lead over the archive can be small: two restores of
-   * one file differ only by the microseconds between them.
+   * one file differ only by the time between them.
    */
   private static final long LOWEST_RESTORED_INDEX = 1_000_000_000;
 

@@ -209,7 +209,7 @@ class ArchiverTest {
   @Test
   void followsARestoredClusterThatIsOnlySlightlyAhead() throws Exception {
     ScriptedMember member = archivedFrom10To20();
-    for (long index : new long[] {1_800_000_000_000_000L, 1_800_000_060_000_000L}) {
+    for (long index : new long[] {3_277_440_000_000L, 3_277_446_000_000L}) {
       member.cluster = "%032x".formatted(index);
       member.compactedIndex = index;
       member.index = index;

@@ -74,15 +74,12 @@ public record RestoreRequest(
   static final String INDEX_GAP = "--index-gap";
 
   /**
-   * The default and minimum gap. The old cluster may have issued indexes after the backup, as
-   * fencing tokens for example, and none of them may be issued again.
+   * The default and minimum gap, unless the clock decides. The old cluster may have issued indexes
+   * after the backup, as fencing tokens for example, and none of them may be issued again.
    */
   static final long DEFAULT_GAP = 1_000_000_000L;
 
-  /**
-   * Leaves 10^15 indexes that are exact in clients that read them as doubles. The clock, in
-   * microseconds, gets here in the year 2223.
-   */
+  /** Leaves 10^15 indexes that are exact in clients that read them as doubles. */
   static final long MAX_FIRST_INDEX = 8_000_000_000_000_000L;
 
   private static final long MAX_GAP = MAX_FIRST_INDEX;
@@ -204,8 +201,8 @@ public record RestoreRequest(
         description =
             "Continue N indexes after the source; at least 1000000000, the same on all members."
                 + " It is raised above all clusters and restores that are recorded beside the"
-                + " source. Default: 1000000000, but a single member starts no lower than the clock"
-                + " in microseconds.")
+                + " source. Default: 1000000000, but a single member starts at the clock (100000"
+                + " a second since 2026) if the source is below it.")
     @Nullable String gap;
 
     @Mixin DryRun.Words dryRun = new DryRun.Words();

@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -25,9 +24,10 @@ import raftkv.os.OperatingSystem;
  * Keeps the indexes of a restored cluster, and so its fencing tokens, above those of earlier
  * clusters (safety rule 5.10).
  *
- * <p>The clock covers the clusters of which the source knows nothing. None issues an index each
- * microsecond, so one that began at or below the clock stays below it. Members that are restored
- * separately cannot agree on a time, and a clock can be wrong, so there are records too.
+ * <p>The clock covers the clusters of which the source knows nothing. It counts ticks of 10
+ * microseconds since 2026. A cluster that began at or below the clock stays below it, unless it
+ * averages more than 100,000 indexes a second. Members that are restored separately cannot agree on
+ * a time, and a clock can be wrong, so there are records too.
  *
  * <p>A cluster may have issued up to {@link RestoreRequest#DEFAULT_GAP} indexes after the last one
  * that is known. That is the end of its archive, or the start of the range that its restore has
@@ -37,6 +37,13 @@ import raftkv.os.OperatingSystem;
  */
 final class UsedIndexes {
   private static final String RECORD = "[0-8]\\d{18}-[0-8]\\d{18}-[0-9a-f]{32}-[0-9a-f]{16}";
+
+  /** Lua prints at most 14 digits of a number. The clock gets here in the year 2057. */
+  private static final long FIRST_ROUNDED_IN_LUA = 100_000_000_000_000L;
+
+  private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
+  private static final long TICKS_PER_MILLI = 100;
+  private static final long TICKS_PER_SECOND = 1_000 * TICKS_PER_MILLI;
 
   /** An empty object among the records. */
   private static final String WRITE_CHECK = "write-check";
@@ -50,6 +57,13 @@ final class UsedIndexes {
 
   /** Covers what determines the cluster's id, except for the gap, which depends on the records. */
   private final String tag;
+
+  /** An index, and where it comes from, for a message. */
+  private record Bound(long index, String cause) {
+    Bound atLeast(long other, String otherCause) {
+      return other > index ? new Bound(other, otherCause) : this;
+    }
+  }
 
   UsedIndexes(RestoreRequest request, RestoreSource source, Downloads.@Nullable Copy copy) {
     this.request = request;
@@ -100,37 +114,58 @@ final class UsedIndexes {
    * Returns the request with a sufficient gap. The members of one restore ignore each other's
    * records, so those that find the same earlier ones agree on it.
    *
-   * @param nowMillis the first index is at least this time in microseconds; 0 to ignore the clock
+   * @param nowMillis the first index is at least this time in ticks; 0 to ignore the clock
    */
   RestoreRequest withSafeGap(long nowMillis, Consumer<String> notes) throws IOException {
     long end = source.endIndex();
-    long clock = TimeUnit.MILLISECONDS.toMicros(nowMillis);
-    long gap = Math.max(request.indexGap(), clock - end);
-    long used = highestUsed();
-    if (used >= end + gap) {
-      gap = ((used - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
+    long clock = (nowMillis - EPOCH.toEpochMilli()) * TICKS_PER_MILLI;
+    // The default gap equals 2.8 hours. Two restores within that time must not start alike.
+    Bound first =
+        clock > end
+            ? new Bound(clock, "this machine's clock, " + Instant.ofEpochMilli(nowMillis))
+            : new Bound(end + request.indexGap(), RestoreRequest.INDEX_GAP);
+    Bound used = highestUsed();
+    if (used.index() >= first.index()) {
+      long gap = ((used.index() - end) / DEFAULT_GAP + 1) * DEFAULT_GAP;
+      first = new Bound(end + gap, used.cause());
       notes.accept("later indexes were used already: continuing after a gap of " + gap);
     }
-    long first = end + gap;
-    // Indexes never fall again, so one restore with a wrong clock would do lasting harm.
-    UsageException.check(
-        first <= MAX_FIRST_INDEX || end > MAX_FIRST_INDEX,
-        ("the first index would be " + first + ", but clients that read JSON numbers need at most ")
-            + (MAX_FIRST_INDEX + ": check the clock and " + RestoreRequest.INDEX_GAP));
-    if (clock > 0 && first > clock && copy == null && root == null) {
+    checkSize(first, notes);
+    if (nowMillis > 0 && first.index() > clock && copy == null && root == null) {
       notes.accept(
           "warning: the first index is ahead of the clock until "
-              + Instant.ofEpochSecond(TimeUnit.MICROSECONDS.toSeconds(first) + 1)
+              + EPOCH.plusSeconds(first.index() / TICKS_PER_SECOND + 1)
               + ("; give another restore before then a larger " + RestoreRequest.INDEX_GAP));
     }
-    return request.withGap(gap);
+    return request.withGap(first.index() - end);
   }
 
-  private long highestUsed() throws IOException {
-    long used = Math.max(source.usedIndex(), highestOfOthers() + DEFAULT_GAP - 1);
+  /** Indexes never fall again, so one wrong clock or stray record would do lasting harm. */
+  private void checkSize(Bound first, Consumer<String> notes) {
+    UsageException.check(
+        first.index() <= MAX_FIRST_INDEX || source.endIndex() > MAX_FIRST_INDEX,
+        ("the first index would be " + first.index() + ", but clients that read JSON numbers need")
+            + (" at most " + MAX_FIRST_INDEX + ": check " + causeOf(first, MAX_FIRST_INDEX)));
+    if (first.index() >= FIRST_ROUNDED_IN_LUA) {
+      notes.accept(
+          "warning: the first index has more than 14 digits, so Lua clients such as APISIX round it"
+              + (" and miss watch events; the cause is " + causeOf(first, FIRST_ROUNDED_IN_LUA)));
+    }
+  }
+
+  /** If the source alone reaches the limit, removing any other cause would not help. */
+  private String causeOf(Bound first, long limit) {
+    long end = source.endIndex();
+    return end + DEFAULT_GAP >= limit ? "the source, which ends at index " + end : first.cause();
+  }
+
+  private Bound highestUsed() throws IOException {
+    Bound used =
+        new Bound(source.usedIndex(), "the highest index in the source's files")
+            .atLeast(highestOfOthers() + DEFAULT_GAP - 1, "another cluster beside the source");
     for (String record : records()) {
       if (request.members().size() == 1 || !record.endsWith(tag)) {
-        used = Math.max(used, lastOf(record));
+        used = used.atLeast(lastOf(record), "the record " + FileName.RESTORES + "/" + record);
       }
     }
     return used;

@@ -7,16 +7,27 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.archive.FileName;
 import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
 import raftkv.raft.ClusterId;
 
 /** The index at which a restored cluster begins (safety rule 5.10). */
 final class FirstIndexTest {
+  /** The clock at the start of each test. */
+  private static final long TICKS = 3_277_440_000_000L;
+
+  /** Where release 1.8.0 would have begun at that time. */
+  private static final long SIXTEEN_DIGITS = 1_800_000_000_000_000L;
+
+  private static final String LUA_WARNING =
+      "more than 14 digits, so Lua clients such as APISIX round it and miss watch events; the cause is ";
+
   private final OldCluster old = new OldCluster();
   private long nowMillis = Instant.parse("2027-01-15T08:00:00Z").toEpochMilli();
   private Path backup;
@@ -34,12 +45,12 @@ final class FirstIndexTest {
 
   @Test
   void oneFileThatIsRestoredTwiceFollowsTheClock() {
-    assertThat(restore(backup, "first").err()).doesNotContain("clock");
+    assertThat(restore(backup, "first").err()).doesNotContain("warning");
     nowMillis += 1_000;
     restore(backup, "second", "--members=1", "--cluster=word");
 
-    assertThat(firstIndex("first")).isEqualTo(1_800_000_000_000_000L);
-    assertThat(firstIndex("second")).isEqualTo(1_800_000_001_000_000L);
+    assertThat(firstIndex("first")).isEqualTo(TICKS);
+    assertThat(firstIndex("second")).isEqualTo(TICKS + 100_000);
   }
 
   @Test
@@ -88,22 +99,97 @@ final class FirstIndexTest {
   }
 
   @Test
-  void theGapStaysIfTheSourceIsCloseToTheClock() throws IOException {
-    old.continueAsRestored(new ClusterId(8, 9), nowMillis * 1_000 - old.index());
+  void twoRestoresOfARecentlyRestoredClusterBeginDifferently() throws IOException {
+    backUpAt(TICKS);
     nowMillis += 60_000;
+    assertThat(restore(backup, "first").err()).doesNotContain("warning");
+    nowMillis += 60_000;
+    restore(backup, "second");
 
-    ToolRun run = restore(old.backUpTo(backup), "new");
+    assertThat(firstIndex("first")).isEqualTo(TICKS + 6_000_000);
+    assertThat(firstIndex("second")).isEqualTo(TICKS + 12_000_000);
+  }
 
+  @Test
+  void theGapStaysIfTheSourceIsNotBelowTheClock() throws IOException {
+    backUpAt(TICKS);
+
+    ToolRun run = restore(backup, "new");
+
+    assertThat(firstIndex("new")).isEqualTo(TICKS + DEFAULT_GAP);
+    assertThat(run.err()).contains("ahead of the clock until 2027-01-15T10:46:41Z");
+  }
+
+  @Test
+  void aClockThatWasNeverSetGivesTheDefaultGap() {
+    nowMillis = Instant.parse("1970-01-02T00:00:00Z").toEpochMilli();
+
+    assertThat(restore(backup, "new").err()).contains("ahead of the clock until 2026-01-01T02:46");
     assertThat(firstIndex("new")).isEqualTo(old.index() + DEFAULT_GAP);
-    assertThat(run.err()).contains("ahead of the clock until 2027-01-15T08:16:41Z");
+  }
+
+  @Test
+  void theWarningAboutLuaBeginsAt15Digits() {
+    long gap = 100_000_000_000_000L - old.index();
+
+    assertThat(restore(backup, "14", "--index-gap=" + (gap - 1)).err()).doesNotContain("warning");
+    assertThat(restore(backup, "15", "--index-gap=" + gap).err())
+        .contains(LUA_WARNING + "--index-gap");
+  }
+
+  @Test
+  void theWarningNamesTheClock() {
+    nowMillis = Instant.parse("2058-01-01T00:00:00Z").toEpochMilli();
+
+    assertThat(restore(backup, "new").err())
+        .contains(LUA_WARNING + "this machine's clock, 2058-01-01T00:00:00Z");
+  }
+
+  @Test
+  void theWarningNamesTheRecord() throws IOException {
+    long last = SIXTEEN_DIGITS + DEFAULT_GAP - 1;
+    String name = FileName.restoreRecord(SIXTEEN_DIGITS, last, "a".repeat(32), "b".repeat(16));
+    Files.createFile(Files.createDirectory(archive.resolve("restores")).resolve(name));
+
+    assertThat(restore(archive, "new").err()).contains(LUA_WARNING + "the record restores/" + name);
+    assertThat(firstIndex("new")).isGreaterThan(last);
+  }
+
+  @Test
+  void theWarningNamesAnotherClustersArchive() throws IOException {
+    backUpAt(SIXTEEN_DIGITS);
+    old.archiveBase(Files.createDirectory(archive.resolve(old.machine.clusterId().toString())));
+
+    assertThat(restore(archive, "new", "--from-cluster=" + new ClusterId(7, 9)).err())
+        .contains(LUA_WARNING + "another cluster beside the source");
+  }
+
+  @Test
+  void theWarningNamesAHighSourceEvenIfARecordIsHigher() throws IOException {
+    backUpAt(SIXTEEN_DIGITS);
+    Path high = Files.createDirectory(temporary.resolve("high"));
+    old.archiveBase(high);
+
+    for (String directory : List.of("first", "second")) {
+      assertThat(restore(high, directory).err())
+          .contains(LUA_WARNING + "the source, which ends at index " + SIXTEEN_DIGITS);
+    }
+    assertThat(firstIndex("second")).isEqualTo(SIXTEEN_DIGITS + 2 * DEFAULT_GAP);
   }
 
   @Test
   void aClockThatWouldMakeIndexesInexactInJsonIsRefused() {
-    nowMillis = Instant.parse("2327-01-15T08:00:00Z").toEpochMilli();
+    nowMillis = Instant.parse("4627-01-15T08:00:00Z").toEpochMilli();
 
-    assertThat(run(archive, "new").expect(ExitCode.USAGE).err()).contains("check the clock");
+    assertThat(run(archive, "new").expect(ExitCode.USAGE).err())
+        .contains("check this machine's clock, 4627-01-15");
     assertThat(archive.resolve("restores")).doesNotExist();
+  }
+
+  /** Replaces the backup with one of a cluster that was restored to this index. */
+  private void backUpAt(long index) throws IOException {
+    old.continueAsRestored(new ClusterId(8, 9), index - old.index());
+    old.backUpTo(backup);
   }
 
   private ToolRun restore(Path source, String directory, Object... options) {
