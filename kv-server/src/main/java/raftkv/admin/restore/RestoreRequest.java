@@ -162,8 +162,9 @@ public record RestoreRequest(
     @Option(
         names = KEEP_LEASES,
         description =
-            "Also keep the keys of granted leases, whose TTLs start again; drop only the keys of"
-                + " locks and elections. A key with a TTL of its own is always kept.")
+            "Keep the keys of all leases, whose TTLs start again; drop only the keys of locks and"
+                + " elections. Default: keep keys with a TTL of their own, and those whose lease"
+                + " has a TTL of an hour or more and holds no lock.")
     boolean[] keepLeases = {};
 
     @Option(

@@ -1,5 +1,6 @@
 package raftkv.admin.restore;
 
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -19,15 +20,19 @@ import raftkv.state.store.HashSum;
  * not.
  *
  * <pre>
- * the key has                by default   with --keep-leases
- * no lease                   kept         kept
- * a TTL of its own           kept         kept      nobody would write it again
- * a granted lease            dropped      kept      its holder's next renewal fails
- * a lease, and is a lock's   dropped      dropped   it may have been released since
+ * the key has                   by default   with --keep-leases
+ * no lease                      kept         kept
+ * a TTL of its own              kept         kept      nobody would write it again
+ * a long lease without a lock   kept         kept      etcd's clients have no other TTL
+ * any other granted lease       dropped      kept      its holder's next renewal fails
+ * a lease, and is a lock's      dropped      dropped   it may have been released since
  * </pre>
  */
 final class RestoreSelection {
   private static final int LISTED_LEASED_KEYS = 20;
+
+  /** A lease with a shorter TTL is taken for a session, which must end with its cluster. */
+  private static final long LONG_LEASE_MILLIS = Duration.ofHours(1).toMillis();
 
   /** What a checkpoint adds to a key and its value or handle, rounded up. */
   private static final int ITEM_BYTES = 40;
@@ -38,7 +43,9 @@ final class RestoreSelection {
   private final HashSum hash = new HashSum();
   private final StringBuilder leasedKeys = new StringBuilder();
   private final Set<Long> leasesOfOneKey = new HashSet<>();
+  private final Set<Long> longLeasesWithoutLock = new HashSet<>();
   private boolean hasKeptByTtl;
+  private boolean hasKeptLongLease;
   private long leased;
   private long lost;
   private long valueBytes;
@@ -59,21 +66,43 @@ final class RestoreSelection {
     return hasKeptByTtl;
   }
 
+  /** Whether a key was kept only because it has a long lease. */
+  boolean hasKeptLongLease() {
+    return hasKeptLongLease;
+  }
+
   /** Collects what a new cluster keeps of this state. */
   NewBeginning beginningOf(KvCapture state) {
     ModelCapture model = state.model();
     if (model != null) {
-      model.leases().all().stream()
-          .filter(Lease::ofOneKey)
-          .forEach(lease -> leasesOfOneKey.add(lease.id()));
+      for (Lease lease : model.leases().all()) {
+        if (lease.ofOneKey()) {
+          leasesOfOneKey.add(lease.id());
+        } else if (!keepsLeases && lease.ttlMillis() >= LONG_LEASE_MILLIS) {
+          longLeasesWithoutLock.add(lease.id());
+        }
+      }
     }
+    // A lease's other keys can precede its lock's, so this needs a scan of its own.
+    state.entries().scan(this::excludeLeaseOfLock);
     int level = model == null ? 1 : model.level();
     return new NewBeginning(state, entry -> select(entry, level));
   }
 
+  /** Returns whether any long lease is left to check. */
+  private boolean excludeLeaseOfLock(KvEntry entry) {
+    if (longLeasesWithoutLock.contains(entry.lease()) && LockCommands.isLockKey(entry)) {
+      longLeasesWithoutLock.remove(entry.lease());
+    }
+    return !longLeasesWithoutLock.isEmpty();
+  }
+
   /** Whether the entry is restored into a state of that level. */
   boolean select(KvEntry entry, int level) {
-    if (entry.lease() != KvEntry.NO_LEASE && (!keepsLeases || LockCommands.isLockKey(entry))) {
+    if (longLeasesWithoutLock.contains(entry.lease())) {
+      hasKeptLongLease = true;
+    } else if (entry.lease() != KvEntry.NO_LEASE
+        && (!keepsLeases || LockCommands.isLockKey(entry))) {
       if (!leasesOfOneKey.contains(entry.lease())) {
         if (++leased <= LISTED_LEASED_KEYS) {
           leasedKeys.append("\n  ").append(EntryDescription.printable(entry.keyText()));
@@ -107,12 +136,18 @@ final class RestoreSelection {
       notes.accept(
           (keepsLeases
                   ? "keys of locks and elections are not restored; dropping "
-                  : "warning: keys of granted leases are not restored; dropping ")
+                  : "warning: keys whose lease is shorter than an hour, or holds a lock, are not"
+                      + " restored; dropping ")
               + (leased + ":" + leasedKeys)
               + (unlisted > 0 ? "\n  and " + unlisted + " more" : ""));
       if (!keepsLeases) {
         notes.accept("to keep all of them but the locks, add " + RestoreRequest.KEEP_LEASES);
       }
+    }
+    if (hasKeptLongLease) {
+      notes.accept(
+          "leases of an hour or more are kept: restart the programs that hold locks on such leases,"
+              + " or they may not notice that their locks are gone");
     }
     if (lost > 0) {
       notes.accept("warning: keys lost to damaged values: " + lost);

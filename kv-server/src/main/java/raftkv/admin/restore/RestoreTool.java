@@ -243,8 +243,7 @@ final class RestoreTool {
     selection.printSummary();
     StateHash contents = selection.fingerprint(source.hash());
     Membership members =
-        RestoredIdentities.of(
-            source.last(), source.endIndex(), contents, selection.hasKeptByTtl(), request);
+        RestoredIdentities.of(source.last(), source.endIndex(), contents, selection, request);
     source.machine().release();
     source.machine().restore(beginning.at(source.endIndex() + request.indexGap(), members));
     return members;

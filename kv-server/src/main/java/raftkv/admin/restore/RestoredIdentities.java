@@ -25,13 +25,13 @@ import raftkv.raft.NodeId;
 final class RestoredIdentities {
   private RestoredIdentities() {}
 
-  /**
-   * Derives them from all that determines the restored state.
-   *
-   * @param hasKeptByTtl whether the state has keys that earlier releases drop from this backup
-   */
+  /** Derives them from all that determines the restored state. */
   static Membership of(
-      LogPosition last, long end, StateHash hash, boolean hasKeptByTtl, RestoreRequest request) {
+      LogPosition last,
+      long end,
+      StateHash hash,
+      RestoreSelection selection,
+      RestoreRequest request) {
     Collection<NodeId> members = request.members();
     // Different options give different states, which must not form one cluster. Defaults are left
     // out, so that all releases derive the same identities for the same state.
@@ -43,8 +43,12 @@ final class RestoredIdentities {
     if (request.flags().keepLeases()) {
       word += "\0" + RestoreRequest.KEEP_LEASES;
     }
-    if (hasKeptByTtl) {
+    // Earlier releases drop these keys from the same backup.
+    if (selection.hasKeptByTtl()) {
       word += "\0ttl";
+    }
+    if (selection.hasKeptLongLease()) {
+      word += "\0long-lease";
     }
     if (end != last.index()) {
       word += "\0" + ArchiveOptions.END + end;

@@ -21,6 +21,7 @@ import raftkv.state.model.GrantLease;
 
 /** Which keys with a lease a restore keeps, by default and with {@code --keep-leases}. */
 final class KeepLeasesTest {
+  private static final long HOUR = Duration.ofHours(1).toMillis();
   private static final long TWO_DAYS = Duration.ofDays(2).toMillis();
 
   private final OldCluster old = new OldCluster();
@@ -48,6 +49,57 @@ final class KeepLeasesTest {
     assertThat(state.leases().page(Long.MIN_VALUE, 10))
         .extracting(Lease::id, Lease::leftMillis, Lease::ofOneKey)
         .containsExactly(tuple(lease, TWO_DAYS, true));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"backup", "archive"})
+  void aLeaseOfAnHourStaysByDefaultUnlessItHoldsALock(String kind) throws IOException {
+    Path archive = Files.createDirectory(temporary.resolve("archive"));
+    old.archiveBase(archive);
+    old.apply(new GrantLease(null, 1, HOUR));
+    old.apply(new GrantLease(null, 2, HOUR - 1));
+    old.apply(new GrantLease(null, 0xab, TWO_DAYS));
+    old.put("event", "large".repeat(200), 1);
+    old.put("session", "x", 2);
+    old.put("before", "shares its lease with a lock", 0xab);
+    old.put("lock/ab", "", 0xab);
+    old.put("past", "shares its lease with a lock", 0xab);
+    old.archiveLog(archive);
+    old.backUpTo(temporary.resolve("backup"));
+
+    ToolRun run = ToolRun.restore(temporary.resolve(kind), temporary.resolve("new"));
+
+    assertThat(run.expect(ExitCode.CLEAN).err())
+        .contains("dropping 4:\n  before\n  lock/ab\n  past\n  session\n", "restart the programs");
+    KvStateMachine state = ToolRun.stateOf(temporary.resolve("new"));
+    assertThat(state.keyCount()).isOne();
+    assertThat(state.get(bytes("event"))).isEqualTo(old.machine.get(bytes("event")));
+    assertThat(state.leases().page(Long.MIN_VALUE, 10))
+        .extracting(Lease::id, Lease::leftMillis)
+        .containsExactly(tuple(1L, HOUR));
+  }
+
+  /** The ids are those that release 1.8.0 derives. It keeps a long lease only with the option. */
+  @Test
+  void membersFormOneClusterWithTheLastReleaseOnlyIfTheyKeepTheSameKeys() throws IOException {
+    old.apply(new GrantLease(null, 1, TWO_DAYS));
+    old.apply(new GrantLease(null, 0xab, TWO_DAYS));
+    old.put("lock/ab", "", 0xab);
+    ToolRun nothingKept = restore("nothing");
+    old.put("event", "x", 1);
+
+    assertThat(nothingKept.err()).doesNotContain("restart");
+    assertThat(nothingKept.cluster()).isEqualTo("adce1eea96cf87982eee5553027e3ec7");
+    assertThat(restore("option", "--keep-leases").cluster())
+        .isEqualTo("da275e4fe7507fc0b3144ea4e0ae3a31");
+    assertThat(restore("default").cluster()).isNotEqualTo("7b036b64d2aec1e039df58bc8f07677f");
+  }
+
+  @Test
+  void aKeyWithItsOwnTtlGivesTheSameClusterAsInTheLastRelease() throws IOException {
+    old.putWithTtl("cron/report", "started", TWO_DAYS);
+
+    assertThat(restore("new").cluster()).isEqualTo("f79ece3a6020ebaf32954d1bdda29c2d");
   }
 
   @Test

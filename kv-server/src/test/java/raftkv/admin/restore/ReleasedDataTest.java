@@ -82,7 +82,7 @@ import raftkv.storage.FileDisk;
  *
  * <p>Those of 4bef4b83 are of a new node at level 8, which keeps four sessions. The archive's base
  * is of index 3. Then six client ids of 32 hex digits wrote, and named-1 and named-2. kv-cli put a
- * large value, cron/report with a TTL, and service with a granted lease. One put follows the backup
+ * large value, cron/report with a TTL, and service with a long lease. One put follows the backup
  * and the last snapshot.
  */
 class ReleasedDataTest {
@@ -373,11 +373,11 @@ class ReleasedDataTest {
 
   /** The release restores nine keys, so its members must not form a cluster with this one. */
   @Test
-  void aKeyWithATtlMakesAnotherClusterThanInItsRelease() throws Exception {
+  void keysWithATtlOrALongLeaseMakeAnotherClusterThanInTheirRelease() throws Exception {
     Path backup = Path.of(getClass().getResource("/released/4bef4b83.backup").toURI());
 
     assertThat(restore(backup))
-        .contains("dropping 1:\n  service\n", "index 16: 10 keys")
+        .contains("index 16: 11 keys")
         .doesNotContain("cluster c5bea3717af336cc60ae30843e82f611");
     assertThat(state(false, note -> {}).get(bytes("cron/report"))).isNotNull();
   }
