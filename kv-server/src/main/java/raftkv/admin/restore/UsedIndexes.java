@@ -41,9 +41,12 @@ final class UsedIndexes {
   /** Lua prints at most 14 digits of a number. The clock gets here in the year 2057. */
   private static final long FIRST_ROUNDED_IN_LUA = 100_000_000_000_000L;
 
-  private static final Instant EPOCH = Instant.parse("2026-01-01T00:00:00Z");
-  private static final long TICKS_PER_MILLI = 100;
-  private static final long TICKS_PER_SECOND = 1_000 * TICKS_PER_MILLI;
+  private static final Scale TICKS = new Scale(Instant.parse("2026-01-01T00:00:00Z"), 100);
+
+  /**
+   * For a source that Lua rounds anyway. It is decades ahead of the ticks, which cannot cover it.
+   */
+  private static final Scale MICROSECONDS = new Scale(Instant.EPOCH, 1_000);
 
   /** An empty object among the records. */
   private static final String WRITE_CHECK = "write-check";
@@ -57,6 +60,9 @@ final class UsedIndexes {
 
   /** Covers what determines the cluster's id, except for the gap, which depends on the records. */
   private final String tag;
+
+  /** How time is counted as an index. */
+  private record Scale(Instant epoch, long perMilli) {}
 
   /** An index, and where it comes from, for a message. */
   private record Bound(long index, String cause) {
@@ -118,7 +124,8 @@ final class UsedIndexes {
    */
   RestoreRequest withSafeGap(long nowMillis, Consumer<String> notes) throws IOException {
     long end = source.endIndex();
-    long clock = (nowMillis - EPOCH.toEpochMilli()) * TICKS_PER_MILLI;
+    Scale scale = end < FIRST_ROUNDED_IN_LUA ? TICKS : MICROSECONDS;
+    long clock = (nowMillis - scale.epoch().toEpochMilli()) * scale.perMilli();
     // The default gap equals 2.8 hours. Two restores within that time must not start alike.
     Bound first =
         clock > end
@@ -134,7 +141,7 @@ final class UsedIndexes {
     if (nowMillis > 0 && first.index() > clock && copy == null && root == null) {
       notes.accept(
           "warning: the first index is ahead of the clock until "
-              + EPOCH.plusSeconds(first.index() / TICKS_PER_SECOND + 1)
+              + scale.epoch().plusSeconds(first.index() / scale.perMilli() / 1_000 + 1)
               + ("; give another restore before then a larger " + RestoreRequest.INDEX_GAP));
     }
     return request.withGap(first.index() - end);

@@ -111,6 +111,18 @@ final class FirstIndexTest {
   }
 
   @Test
+  void twoRestoresOfASourceWithSixteenDigitsBeginDifferently() throws IOException {
+    backUpAt(SIXTEEN_DIGITS);
+    nowMillis += 60_000;
+    restore(backup, "first");
+    nowMillis += 60_000;
+    restore(backup, "second");
+
+    assertThat(firstIndex("first")).isEqualTo(SIXTEEN_DIGITS + 60_000_000);
+    assertThat(firstIndex("second")).isEqualTo(SIXTEEN_DIGITS + 120_000_000);
+  }
+
+  @Test
   void theGapStaysIfTheSourceIsNotBelowTheClock() throws IOException {
     backUpAt(TICKS);
 
