@@ -42,6 +42,12 @@ public interface SnapshotStore {
   /** Lets the save under way continue without pauses, because writes wait for it. */
   void hurry();
 
+  /**
+   * Ends the save under way before its next step. It still reports an outcome, which is {@link
+   * Saved.Abandoned} unless the present step is its last.
+   */
+  void abandon();
+
   /** How far the work in progress has got. */
   Progress progress();
 
@@ -107,6 +113,9 @@ public interface SnapshotStore {
 
     /** A shortage prevented it. No file is left. */
     record RanOut(Shortage shortage) implements Saved {}
+
+    /** The caller has abandoned it. No file is left, except values that the state now uses. */
+    record Abandoned() implements Saved {}
 
     /** The file's hash differs from the state machine's, so this replica may be wrong. */
     record Differs(StateHash expected, StateHash written) implements Saved {}

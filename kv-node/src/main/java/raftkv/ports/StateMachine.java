@@ -162,6 +162,16 @@ public interface StateMachine {
    */
   long allocatedBytes();
 
+  /** Restarts {@link #retainedBytes} for a capture of the present state, in O(1). */
+  void pin();
+
+  /**
+   * An upper bound, apart from a few kilobytes, for the heap that the capture of the last {@link
+   * #pin} refers to and the state no longer does, with large values on disk. It is 0 after the
+   * state was replaced.
+   */
+  long retainedBytes();
+
   /**
    * The part of {@link #heapBytes} that makes the store full. The rest has its own limits: the
    * history, and from level 5 on the sessions.

@@ -357,6 +357,16 @@ public final class KvStateMachine implements StateMachine {
   }
 
   @Override
+  public void pin() {
+    operations.pin(appliedIndex, sessions.heapBytes());
+  }
+
+  @Override
+  public long retainedBytes() {
+    return operations.retainedBytes();
+  }
+
+  @Override
   public long dataBytes() {
     return operations.dataBytes() + sessions.unbudgetedHeapBytes();
   }

@@ -56,6 +56,9 @@ final class Operations implements Entries {
   /** Null at level 1. */
   private @Nullable History history;
 
+  /** What the pinned capture holds besides keys and history. */
+  private long pinnedTableBytes;
+
   /** Whether this state has followed the log from its start, and has applied no operation yet. */
   private boolean untouched;
 
@@ -144,6 +147,24 @@ final class Operations implements Entries {
 
   long allocatedBytes() {
     return store.allocatedBytes() + (history == null ? 0 : history.allocatedBytes());
+  }
+
+  /**
+   * Sessions, leases and users count in full from the start. They are small beside the keys, and a
+   * single entry can drop any part of them, such as a large stored answer or a thousand leases.
+   */
+  void pin(long appliedIndex, long sessionBytes) {
+    pinnedTableBytes = sessionBytes + leases.capturedBytes() + auth.state().heapBytes();
+    store.pin(appliedIndex);
+    if (history != null) {
+      history.pin();
+    }
+  }
+
+  long retainedBytes() {
+    return pinnedTableBytes
+        + store.retainedBytes()
+        + (history == null ? 0 : history.retainedBytes());
   }
 
   /** The approximate heap that the history takes. */

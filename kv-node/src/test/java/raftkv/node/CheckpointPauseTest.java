@@ -59,14 +59,12 @@ final class CheckpointPauseTest extends ValueCluster {
   @Test
   void pausedFollowersKeepTheClusterCommittingAndCatchUpAfterTheirCheckpoints() {
     startFilled();
-    long allocated = third.machine.allocatedBytes();
     beginEndlessCheckpoint(second);
     beginEndlessCheckpoint(third);
 
     overwrite();
 
-    assertThat(third.machine.allocatedBytes() - allocated)
-        .isBetween(PINNED_BYTES / 2L, 3L * PINNED_BYTES / 2);
+    assertThat(third.machine.retainedBytes()).isBetween(PINNED_BYTES / 2L, 3L * PINNED_BYTES / 2);
     assertThat(third.status().raft().durableIndex()).isEqualTo(leader.machine.appliedIndex());
     second.unhang(Job.SNAPSHOT);
     third.unhang(Job.SNAPSHOT);
@@ -76,7 +74,6 @@ final class CheckpointPauseTest extends ValueCluster {
   @Test
   void aBacklogInItsOwnLogIsAppliedOnlyUpToTheLimit() {
     startFilled();
-    long allocated = third.machine.allocatedBytes();
     beginEndlessCheckpoint(third);
     third.pause();
     overwrite();
@@ -84,7 +81,22 @@ final class CheckpointPauseTest extends ValueCluster {
     third.resume();
     pass(1_000);
 
-    assertThat(third.machine.allocatedBytes() - allocated).isLessThan(3L * PINNED_BYTES / 2);
+    assertThat(third.machine.retainedBytes()).isLessThan(3L * PINNED_BYTES / 2);
+  }
+
+  @Test
+  void overwritesOfAFewKeysPauseNothing() {
+    startFilled();
+    compact();
+    awaitAgreement();
+    beginEndlessCheckpoint(third);
+
+    for (int i = 0; i < KEYS; i++) {
+      write(new Put(null, key("k" + i % 3), KvValue.text(VALUE)));
+    }
+
+    awaitAgreement();
+    assertThat(third.status().snapshots().writing()).isTrue();
   }
 
   @Test
@@ -136,6 +148,72 @@ final class CheckpointPauseTest extends ValueCluster {
     assertThat(await(second.submit(put("a"))).refusal()).isNull();
   }
 
+  private void pauseBothFollowers() {
+    beginEndlessCheckpoint(second);
+    beginEndlessCheckpoint(third);
+    overwrite();
+  }
+
+  private KvNode electSuccessor() {
+    leader.kill();
+    pass(5_000);
+    return leaderId().equals(second.id) ? second : third;
+  }
+
+  @Test
+  void aNewLeaderAbandonsItsCheckpointResumesWhenTheWorkerHasEndedAndRetries() {
+    startFilled();
+    pauseBothFollowers();
+    long committed = leader.machine.appliedIndex();
+
+    KvNode successor = electSuccessor();
+    assertThat(successor.probe.abandoned).isEqualTo(1);
+    assertThat(successor.machine.appliedIndex()).isLessThan(committed);
+
+    successor.unhang(Job.SNAPSHOT);
+    assertThat(await(successor.submit(put("a"))).refusal()).isNull();
+    assertThat(successor.probe.taken).isZero();
+
+    KvNode other = successor == second ? third : second;
+    other.unhang(Job.SNAPSHOT);
+    until(() -> successor.probe.taken == 1);
+    assertThat(other.probe.abandoned).isZero();
+  }
+
+  @Test
+  void theRetryWaitsUntilTheBacklogIsApplied() {
+    start("cold");
+    overwrite();
+    awaitAgreement();
+    pauseBothFollowers();
+    write(compareAndDelete("cold"));
+    second.loadNanos = 3_000_000_000L;
+    third.loadNanos = second.loadNanos;
+    KvNode successor = electSuccessor();
+
+    successor.unhang(Job.SNAPSHOT);
+    pass(2_000);
+
+    assertThat(successor.machine.get(key("cold"))).isNotNull();
+    assertThat(successor.machine.retainedBytes())
+        .as("not pinned again")
+        .isGreaterThan(PINNED_BYTES);
+  }
+
+  @Test
+  void aNewLeaderWithAFullDiskFinishesItsCheckpoint() {
+    startFilled();
+    pauseBothFollowers();
+    second.disk.freeSpace(0);
+    third.disk.freeSpace(0);
+    pass(2_000);
+
+    KvNode successor = electSuccessor();
+
+    assertThat(leaderId()).isEqualTo(successor.id);
+    assertThat(successor.probe.abandoned).isZero();
+  }
+
   @Test
   void aLeaderThatPausesHandsOverAfterASecond() {
     startFilled();
@@ -150,6 +228,7 @@ final class CheckpointPauseTest extends ValueCluster {
 
     pass(400);
     assertThat(leaderId()).isNotEqualTo(leader.id);
+    assertThat(leader.probe.abandoned).isZero();
   }
 
   @Test

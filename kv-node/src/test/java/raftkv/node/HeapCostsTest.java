@@ -11,12 +11,14 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.Refusal;
 import raftkv.ports.EntryCodec;
 import raftkv.ports.MemoryPlan;
+import raftkv.ports.StateCapture;
 import raftkv.raft.Bytes;
 import raftkv.raft.EntryKind;
 import raftkv.raft.LogPosition;
@@ -32,6 +34,8 @@ import raftkv.state.model.AnswerCodec;
 import raftkv.state.model.AuthChange;
 import raftkv.state.model.AuthCommand;
 import raftkv.state.model.CommandCodec;
+import raftkv.state.model.Compact;
+import raftkv.state.model.EndLeases;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
@@ -57,11 +61,17 @@ class HeapCostsTest {
   /** Costs leave out the padding of arrays and the free slots of tables. */
   private static final double TOLERANCE = 1.1;
 
+  /** What a capture takes whatever the state's size, such as a partly used chunk of history. */
+  private static final long NOISE_BYTES = 24 << 10;
+
   private final FixedCluster cluster = new FixedCluster(1, 5);
   private final KvNode node = cluster.node(1);
 
   /** A state without a node, whose log and disk would be in the heap too. */
   private final KvStateMachine state = new KvStateMachine();
+
+  /** Keeps captures alive, which a local variable would not do reliably. */
+  private final List<StateCapture> captures = new ArrayList<>();
 
   HeapCostsTest() {
     node.historyBytes = 1 << 30;
@@ -117,6 +127,88 @@ class HeapCostsTest {
       apply(new GrantLease(null, lease(i), TTL_MILLIS));
     }
     assertStateCovers("a leased key", i -> attach(name(i), lease(i / keysPerLease)));
+  }
+
+  /** A compaction moves what the history still had to the capture alone. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 100})
+  void whatACaptureRetainsOfKeysAndHistory(int valueBytes) {
+    KvValue value = KvValue.text("v".repeat(valueBytes));
+    Runnable putAll = () -> applyAll(i -> new Put(null, name(i), value));
+    putAll.run();
+    compact();
+    assertRetainedIsTight("a replaced entry", putAll);
+
+    putAll.run();
+    assertRetainedIsTight("a dropped change", () -> {});
+
+    TxnStep all = new TxnStep.Remove(KeyRange.between(name(0), name(COUNT)), false);
+    assertRetainedIsTight("a deleted entry", () -> apply(txn(null, all)));
+  }
+
+  /** Reads capture the keys too, so the same leaves are copied again and again. */
+  @Test
+  void aCaptureRetainsHotKeysOnlyOnce() {
+    KvValue value = KvValue.text("v".repeat(400));
+    applyAll(i -> new Put(null, name(i), value));
+    compact();
+    IntFunction<KvCommand> readAndPut =
+        i -> {
+          state.capture();
+          return new Put(null, name(i % 200 * 20), value);
+        };
+
+    assertRetainedIsTight("a hot key", () -> applyAll(readAndPut));
+  }
+
+  @Test
+  void whatACaptureRetainsOfLeasesAndStoredAnswers() {
+    applyAll(i -> new GrantLease(null, lease(i), TTL_MILLIS));
+    List<EndLeases.Ended> all =
+        state.leases().page(0, COUNT).stream()
+            .map(lease -> new EndLeases.Ended(lease.id(), lease.grantIndex()))
+            .toList();
+    Runnable endAll =
+        () -> {
+          for (int from = 0; from < COUNT; from += 1_000) {
+            apply(new EndLeases(all.subList(from, from + 1_000)));
+          }
+        };
+    assertRetainedIsTight("a lease", endAll);
+
+    TxnStep swap =
+        new TxnStep.Store(
+            name(0), KvValue.text("v".repeat(500)), false, TxnStep.LeaseChange.ATTACH, 1, true);
+    apply(new GrantLease(null, 1, TTL_MILLIS));
+    applyAll(i -> txn(request(i, 1).withAckSeq(0), swap));
+    compact();
+    assertRetainedIsTight("an answer", () -> applyAll(i -> txn(request(i, 2).withAckSeq(1), swap)));
+  }
+
+  /** Compares the bound with what the heap loses when the capture is dropped. */
+  private void assertRetainedIsTight(String what, Runnable changes) {
+    captures.add(state.captureState());
+    state.pin();
+    changes.run();
+    compact();
+
+    long withCapture = Live.now().bytes();
+    assertThat(captures).hasSize(1);
+    captures.clear();
+    long freed = withCapture - Live.now().bytes();
+
+    assertThat(state.retainedBytes()).as(what).isBetween(freed - NOISE_BYTES, 2 * freed);
+  }
+
+  private void compact() {
+    apply(new Put(null, name(COUNT), KvValue.text("")));
+    apply(new Compact(null, state.revision()));
+  }
+
+  private void applyAll(IntFunction<KvCommand> command) {
+    for (int i = 0; i < COUNT; i++) {
+      apply(command.apply(i));
+    }
   }
 
   /** The leader has the most, because it also times them. */
@@ -179,9 +271,7 @@ class HeapCostsTest {
   private void assertStateCovers(String what, IntFunction<KvCommand> command) {
     long charged = state.heapBytes();
     long live = Live.now().bytes();
-    for (int i = 0; i < COUNT; i++) {
-      apply(command.apply(i));
-    }
+    applyAll(command);
     assertCovers(what, state.heapBytes() - charged, Live.now().bytes() - live);
   }
 
@@ -226,7 +316,11 @@ class HeapCostsTest {
   private static Txn attach(Bytes key, long lease) {
     TxnStep put =
         new TxnStep.Store(key, KvValue.text(""), false, TxnStep.LeaseChange.ATTACH, lease, false);
-    return new Txn(null, new TxnBranches(List.of(), List.of(put), List.of()));
+    return txn(null, put);
+  }
+
+  private static Txn txn(@Nullable RequestIdentity identity, TxnStep step) {
+    return new Txn(identity, new TxnBranches(List.of(), List.of(step), List.of()));
   }
 
   /** The reachable objects, from a class histogram. Unlike the heap's usage, it is exact. */

@@ -65,6 +65,9 @@ public final class NodeProbe implements Instrumentation {
   int arrived;
   int hurried;
 
+  /** How often the node has abandoned a checkpoint. */
+  int abandoned;
+
   SnapshotStore snapshots;
   private SegmentedWal wal;
 
@@ -159,6 +162,10 @@ public final class NodeProbe implements Instrumentation {
                 yield real.call();
               }
               case "receive" -> counted((SnapshotStore.Incoming) real.call());
+              case "abandon" -> {
+                abandoned++;
+                yield real.call();
+              }
               case "hurry" -> {
                 hurried++;
                 yield real.call();

@@ -313,6 +313,28 @@ final class ValueStorageTest {
         .isEqualTo(leader.machine.hash());
   }
 
+  /** The state already uses the copies, so they stay. The retry frees the originals. */
+  @Test
+  void aCheckpointThatIsAbandonedAfterCopyingValuesLosesAndLeaksNothing() {
+    fragment();
+    long before = node.files.totalBytes();
+    disk.guard(
+        call -> {
+          if (call.startsWith("force values-")) {
+            node.node.snapshots.abandon();
+          }
+        });
+    assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.Abandoned.class);
+    disk.guard(any -> {});
+    disk.evict();
+    assertThat(node.readAll()).isEqualTo(node.machine.hash());
+
+    node.checkpoint();
+    assertThat(node.files.totalBytes()).isLessThan(before / 2);
+    assertThat(new ValueNode(disk.crash(PowerCutOutcome.none())).readAll())
+        .isEqualTo(node.machine.hash());
+  }
+
   @Test
   void aFailedFsyncOfAValueFileIsNotRetried() {
     fragment();

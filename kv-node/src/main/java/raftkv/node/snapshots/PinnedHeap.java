@@ -20,8 +20,8 @@ import raftkv.ports.StateMachine;
  * </pre>
  *
  * <p>Only the pause protects a follower, which cannot hold writes. It goes on storing and
- * acknowledging entries, which wait in its log on disk, so the cluster commits as before. Owned by
- * the loop.
+ * acknowledging entries, which wait in its log on disk, so the cluster commits as before. A node
+ * that is elected while paused abandons its checkpoint ({@link Snapshotter}). Owned by the loop.
  */
 final class PinnedHeap {
   static final double HURRY = 0.75;
@@ -51,6 +51,7 @@ final class PinnedHeap {
 
   /** Called when the present state was captured. */
   void pin() {
+    machine.pin();
     pin = new Pin(machine.appliedIndex(), machine.heapBytes(), machine.allocatedBytes());
   }
 
@@ -69,13 +70,15 @@ final class PinnedHeap {
     if (pin == null) {
       return 0;
     }
-    // The capture alone keeps at most as much alive as later writes have allocated.
+    // Each bound is loose where the other is tight: hot keys allocate without end, and replaced
+    // entries count as retained while the history still has them.
     long allocated =
         Math.max(0, machine.allocatedBytes() - pin.allocatedBytes())
             + (machine.appliedIndex() - pin.index()) * ENTRY_BYTES;
     long allowed =
         context.config.snapshots().captureBytes(stateBytes() + connectionBytes.getAsLong());
-    return (double) Math.min(allocated, pin.heapBytes()) / allowed;
+    return (double) Math.min(Math.min(allocated, pin.heapBytes()), machine.retainedBytes())
+        / allowed;
   }
 
   /** Pauses or resumes apply. Called after each applied entry, and once a turn. */

@@ -31,6 +31,7 @@ import raftkv.raft.NodeId;
  *   due, or wanted --> captured --a majority has the same hash there--> written --> compaction
  *                         |                                               |
  *                         +-- not confirmed in time: retried              +-- no space: retried
+ *                                                                         +-- abandoned: retried
  * </pre>
  *
  * <p>A state is written only after a majority, including this replica, has reported the same hash
@@ -88,6 +89,9 @@ public final class Snapshotter {
   private boolean lacksRoom;
 
   private long notBeforeNanos = Long.MIN_VALUE;
+
+  /** The last term in which this node abandoned a checkpoint. */
+  private long abandonedTerm;
 
   Snapshotter(
       NodeContext context,
@@ -215,15 +219,46 @@ public final class Snapshotter {
     maybeSave();
     maybeGiveUp();
     pinned.checkPause();
+    maybeAbandon();
     // At the oldest levels, the pressure omits large values although they are on the heap.
     if (saving != null
         && (pinned.pressure() > PinnedHeap.HURRY
             || ports.machine().isBelowServedLevel()
-            || context.state.isDiskFull()
-            || mustReplaceDamage())) {
+            || isUrgent())) {
       ports.snapshots().hurry();
     }
     retention.check();
+  }
+
+  private boolean isUrgent() {
+    return context.state.isDiskFull() || mustReplaceDamage();
+  }
+
+  /** A leader serves no read and renews no lease before it has applied its term's first entry. */
+  private boolean shouldApplyFirst() {
+    return context.raft.isLeader() && !context.raft.hasAppliedFirstEntry() && !isUrgent();
+  }
+
+  /**
+   * Ends the pause of a new leader, for which the whole cluster waits. Apply resumes in {@link
+   * #onSaved}, when the worker no longer refers to the capture. It happens once per term, because
+   * the first entry may be unable to commit until a follower has received a new snapshot.
+   */
+  private void maybeAbandon() {
+    if (saving != null
+        && context.state.awaitsCheckpoint()
+        && shouldApplyFirst()
+        && abandonedTerm < context.raft.term()) {
+      abandonedTerm = context.raft.term();
+      ports.snapshots().abandon();
+    }
+  }
+
+  /** A retry in the middle of a long backlog could pause again, and would not be abandoned. */
+  private boolean isCatchingUpAfterAbandoning() {
+    return abandonedTerm == context.raft.term()
+        && shouldApplyFirst()
+        && applied.index() < context.raft.commitIndex();
   }
 
   private SnapshotPolicy policy() {
@@ -245,7 +280,8 @@ public final class Snapshotter {
   }
 
   private void maybeCapture() {
-    if (isBusy() || !context.state.mayGiveResults() || context.now() < notBeforeNanos) {
+    boolean isTooEarly = context.now() < notBeforeNanos || isCatchingUpAfterAbandoning();
+    if (isBusy() || !context.state.mayGiveResults() || isTooEarly) {
       return;
     }
     SnapshotFile newest = ports.snapshots().newest();
@@ -279,11 +315,15 @@ public final class Snapshotter {
             : policy().confirmNanos();
     if (unconfirmed != null && context.now() - unconfirmed.sinceNanos() >= timeoutNanos) {
       dropCapture();
-      notBeforeNanos = context.now() + policy().retryNanos();
-      wanted = true;
+      retryLater();
       obstacle = "waiting for a majority to confirm the state's hash";
-      context.deadlines.at(notBeforeNanos, () -> {});
     }
+  }
+
+  private void retryLater() {
+    notBeforeNanos = context.now() + policy().retryNanos();
+    wanted = true;
+    context.deadlines.at(notBeforeNanos, () -> {});
   }
 
   private void dropCapture() {
@@ -329,6 +369,9 @@ public final class Snapshotter {
                       "not enough disk space for a snapshot"))
               : Outcome.refused(
                   Refusal.overloaded("a node's files: " + waits.shortage().condition())));
+    } else if (saved instanceof Saved.Abandoned) {
+      LOG.info("abandoned a snapshot, so that this new leader can apply its log {}", place());
+      retryLater();
     } else if (saved instanceof Saved.Differs differs) {
       long index = captured.position().index();
       replicas.onOwnStateWrong(new Fence(index, differs.written(), differs.expected()));

@@ -27,6 +27,9 @@ import raftkv.state.store.HashSum;
 public final class LeaseTable implements Leases {
   private static final long KEY_HEAP_BYTES = 48;
 
+  /** A {@link Lease} and its place in the table. */
+  private static final long CAPTURED_LEASE_BYTES = 64;
+
   private final HashSum hash;
   private final CapturedTable<Lease> table = new CapturedTable<>();
 
@@ -271,6 +274,11 @@ public final class LeaseTable implements Leases {
   /** The same for a table with that many leases and attached keys. */
   public static long heapBytes(long leases, long attachedKeys) {
     return leases * MemoryPlan.LEASE_BYTES + attachedKeys * KEY_HEAP_BYTES;
+  }
+
+  /** The part of {@link #heapBytes} that a capture refers to. */
+  public long capturedBytes() {
+    return byId.size() * CAPTURED_LEASE_BYTES;
   }
 
   /** Captures all leases in O(1). */

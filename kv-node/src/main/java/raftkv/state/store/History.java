@@ -50,6 +50,13 @@ public final class History {
   /** Whether this node knows that the history has every change since the cluster was formed. */
   private boolean whole;
 
+  /**
+   * The running totals of the heap at the two ends of the pinned capture, with its held changes.
+   */
+  private long pinnedFromBytes;
+
+  private long pinnedToBytes;
+
   /** A change of a key at an index. At least one of the entries is there, and has the key. */
   public record Change(long index, @Nullable KvEntry before, @Nullable KvEntry after) {
     public byte[] key() {
@@ -379,7 +386,18 @@ public final class History {
     return records.end() * RECORD_HEAP_BYTES;
   }
 
-  /** The total length of those large values, and of the held ones. */
+  /** Restarts {@link #retainedBytes} for a capture of the present changes. */
+  public void pin() {
+    pinnedFromBytes = records.totalBefore(records.first(), Chunk.HEAP_BYTES);
+    pinnedToBytes = records.totalBefore(records.end(), Chunk.HEAP_BYTES);
+  }
+
+  /** The heap of the pinned changes that have left the history. */
+  public long retainedBytes() {
+    return Math.min(records.totalBefore(first, Chunk.HEAP_BYTES), pinnedToBytes) - pinnedFromBytes;
+  }
+
+  /** The total length of the changes' large values, including the held ones. */
   public long storedBytes() {
     return records.sumFrom(records.first(), Chunk.STORED_BYTES);
   }

@@ -81,7 +81,7 @@ public final class Inner extends Node {
 
   @Override
   Node put(KvEntry entry, Edit edit) {
-    Inner inner = owned(edit.epoch);
+    Inner inner = owned(edit);
     int at = inner.childOf(entry.keyArray());
     inner.children[at] = inner.children[at].put(entry, edit);
     if (edit.previous == null) {
@@ -96,7 +96,7 @@ public final class Inner extends Node {
 
   @Override
   Node remove(byte[] key, Edit edit) {
-    Inner inner = owned(edit.epoch);
+    Inner inner = owned(edit);
     int at = inner.childOf(key);
     Node child = inner.children[at].remove(key, edit);
     inner.children[at] = child;
@@ -105,17 +105,18 @@ public final class Inner extends Node {
       inner.separators[at] = child.firstKey();
     }
     if (child.size < MIN && inner.size > 1) {
-      inner.balance(at > 0 ? at - 1 : 0, edit.epoch);
+      inner.balance(at > 0 ? at - 1 : 0, edit);
     }
     return inner;
   }
 
   @Override
-  Inner owned(long currentEpoch) {
-    if (isOwnedBy(currentEpoch)) {
+  Inner owned(Edit edit) {
+    if (isOwnedBy(edit.epoch)) {
       return this;
     }
-    Inner copy = new Inner(currentEpoch);
+    edit.onCopied(this);
+    Inner copy = new Inner(edit.epoch);
     copy.appendFrom(this, 0, size);
     return copy;
   }
@@ -193,10 +194,10 @@ public final class Inner extends Node {
     size++;
   }
 
-  private void balance(int leftAt, long currentEpoch) {
+  private void balance(int leftAt, Edit edit) {
     int rightAt = leftAt + 1;
-    Node left = children[leftAt].owned(currentEpoch);
-    Node right = children[rightAt].owned(currentEpoch);
+    Node left = children[leftAt].owned(edit);
+    Node right = children[rightAt].owned(edit);
     children[leftAt] = left;
     children[rightAt] = right;
     byte[] separator = left.balanceWith(right, separators[rightAt]);

@@ -13,8 +13,8 @@ public final class KvStore {
   /** The maximum size of a bulk-loaded node. Full nodes would split at the first put. */
   private static final int LOADED = Node.MAX - Node.MAX / 8;
 
-  /** A leaf with its two arrays. */
-  private static final long LEAF_BYTES = 64 + 8 * Node.MAX;
+  /** A leaf or an inner node, with its two arrays. */
+  private static final long NODE_BYTES = 64 + 8 * Node.MAX;
 
   private final Node.Edit edit = new Node.Edit();
   private Node root;
@@ -27,6 +27,12 @@ public final class KvStore {
   private long indexBytes;
   private long storedBytes;
   private long putBytes;
+
+  /** Entries that were written up to this log index belong to the pinned capture. */
+  private long pinnedIndex;
+
+  /** The heap of those that were replaced or removed since. */
+  private long retainedEntryBytes;
 
   public KvStore() {
     root = new Leaf(edit.epoch);
@@ -83,7 +89,29 @@ public final class KvStore {
 
   /** The heap that all changes have allocated, with large values on disk. It only grows. */
   public long allocatedBytes() {
-    return putBytes + edit.copiedLeaves * LEAF_BYTES;
+    return putBytes + edit.copiedLeaves * NODE_BYTES;
+  }
+
+  /** Restarts {@link #retainedBytes} for a capture of the present entries, at that log index. */
+  public void pin(long index) {
+    pinnedIndex = index;
+    retainedEntryBytes = 0;
+    edit.pinnedEpoch = edit.epoch++;
+    edit.retainedNodes = 0;
+  }
+
+  /**
+   * The heap of the pinned entries and nodes that have left the tree, with large values on disk.
+   */
+  public long retainedBytes() {
+    return retainedEntryBytes + edit.retainedNodes * NODE_BYTES;
+  }
+
+  private void onRemoved(KvEntry entry) {
+    account(entry, -1);
+    if (entry.modIndex() <= pinnedIndex) {
+      retainedEntryBytes += Footprint.indexBytes(entry);
+    }
   }
 
   private void account(KvEntry entry, int sign) {
@@ -111,7 +139,7 @@ public final class KvStore {
     account(entry, 1);
     putBytes += Footprint.indexBytes(entry);
     if (previous != null) {
-      account(previous, -1);
+      onRemoved(previous);
     }
     return previous;
   }
@@ -149,7 +177,7 @@ public final class KvStore {
   /** Removes an entry that is in the store. */
   public void removePresent(KvEntry found) {
     foundIn = null;
-    account(found, -1);
+    onRemoved(found);
     root = root.remove(found.keyArray(), edit);
     if (root.size == 1 && root instanceof Inner inner) {
       root = inner.children[0];

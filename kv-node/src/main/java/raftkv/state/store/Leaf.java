@@ -73,7 +73,7 @@ public final class Leaf extends Node {
 
   private Leaf ownedBy(Edit edit) {
     edit.copiedLeaves += isOwnedBy(edit.epoch) ? 0 : 1;
-    return owned(edit.epoch);
+    return owned(edit);
   }
 
   @Override
@@ -104,11 +104,12 @@ public final class Leaf extends Node {
   }
 
   @Override
-  Leaf owned(long currentEpoch) {
-    if (isOwnedBy(currentEpoch)) {
+  Leaf owned(Edit edit) {
+    if (isOwnedBy(edit.epoch)) {
       return this;
     }
-    Leaf copy = new Leaf(currentEpoch);
+    edit.onCopied(this);
+    Leaf copy = new Leaf(edit.epoch);
     copy.appendFrom(this, 0, size);
     return copy;
   }

@@ -65,8 +65,8 @@ public abstract sealed class Node permits Leaf, Inner {
   /** Removes the entry of an existing key. Returns this node or its copy. */
   abstract Node remove(byte[] key, Edit edit);
 
-  /** Returns this node if it belongs to the epoch, else a copy that does. */
-  abstract Node owned(long currentEpoch);
+  /** Returns this node if it belongs to the edit's epoch, else a copy that does. */
+  abstract Node owned(Edit edit);
 
   /**
    * Balances this node with its right neighbour when one of them is too small. If everything fits
@@ -85,11 +85,21 @@ public abstract sealed class Node permits Leaf, Inner {
     /** The number of leaves that all edits have copied. */
     long copiedLeaves;
 
+    /** Nodes up to this epoch belong to the pinned capture. */
+    long pinnedEpoch;
+
+    /** The number of those that were copied since, and that only the capture refers to. */
+    long retainedNodes;
+
     /** The entry that was replaced, if any. */
     @Nullable KvEntry previous;
 
     /** The new right neighbour of a node that was split. */
     @Nullable Node right;
+
+    void onCopied(Node original) {
+      retainedNodes += original.epoch <= pinnedEpoch ? 1 : 0;
+    }
 
     /** Returns and clears the right neighbour. */
     @Nullable Node takeRight() {

@@ -132,7 +132,8 @@ final class Records {
     sum.add(totalBefore(from, Chunk.HASH_HIGH), totalBefore(from, Chunk.HASH_LOW));
   }
 
-  private long totalBefore(long number, int column) {
+  /** The sum of a column over all records before a number, including the freed ones. */
+  long totalBefore(long number, int column) {
     return number == end ? totals[column] : table.get(number, column);
   }
 

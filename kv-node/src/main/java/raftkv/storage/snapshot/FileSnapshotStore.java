@@ -51,6 +51,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   private volatile boolean saving;
 
   private volatile boolean hurried;
+  private volatile boolean abandoned;
 
   private final AtomicLong savedBytes = new AtomicLong();
   private volatile long loadedBytes;
@@ -113,6 +114,7 @@ public final class FileSnapshotStore implements SnapshotStore {
     Check.that(!saving, "one snapshot is saved at a time");
     saving = true;
     hurried = false;
+    abandoned = false;
     worker.execute(() -> begin(capture, term, done));
   }
 
@@ -124,6 +126,11 @@ public final class FileSnapshotStore implements SnapshotStore {
   @Override
   public void hurry() {
     hurried = true;
+  }
+
+  @Override
+  public void abandon() {
+    abandoned = true;
   }
 
   @Override
@@ -239,7 +246,7 @@ public final class FileSnapshotStore implements SnapshotStore {
   }
 
   private void step(SnapshotSaver job, Consumer<Saved> done) {
-    Saved saved = job.step();
+    Saved saved = abandoned ? job.abandon() : job.step();
     if (saved == null) {
       savedBytes.addAndGet(SnapshotSaver.STEP_BYTES);
       values.space().setInUseBytes(job.reserveInUseBytes());

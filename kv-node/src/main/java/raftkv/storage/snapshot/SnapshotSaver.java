@@ -97,6 +97,12 @@ final class SnapshotSaver {
     }
   }
 
+  /** Ends the work in place of the next step. */
+  Saved abandon() {
+    drop();
+    return new Saved.Abandoned();
+  }
+
   private @Nullable Saved write() throws IOException {
     SnapshotFileWriter out = output;
     Iterator<Bytes> left = pieces;

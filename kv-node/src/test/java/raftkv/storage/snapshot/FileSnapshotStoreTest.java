@@ -9,8 +9,11 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.errors.ExitCode;
 import raftkv.errors.Shortage;
+import raftkv.ports.DiskBudget;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.SnapshotSource;
 import raftkv.ports.SnapshotStore.Saved;
@@ -95,6 +98,31 @@ final class FileSnapshotStoreTest {
 
     assertThat(outcome).hasSize(1).first().isInstanceOf(Saved.Durable.class);
     assertThat(node.pauses).isEqualTo(before);
+  }
+
+  /** The steps include the first, one of the writing and one of the reading back. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3, 9})
+  void anAbandonedSaveLeavesNothingBehind(int steps) {
+    SnapshotFile before = node.saved(1);
+    StateCapture capture = StoredStates.at(1).upTo(5, 1 << 20).machine.captureState();
+    List<String> files = names();
+    DiskBudget budget = node.directory.values().space().measure();
+    List<Saved> outcome = new ArrayList<>();
+    node.store.save(capture, StoredStates.TERM, outcome::add);
+    for (int i = 0; i < steps; i++) {
+      node.runOne();
+    }
+
+    node.store.abandon();
+    assertThat(outcome).isEmpty();
+    node.run();
+
+    assertThat(outcome).containsExactly(new Saved.Abandoned());
+    assertThat(names()).isEqualTo(files);
+    assertThat(node.directory.values().space().measure()).isEqualTo(budget);
+    assertThat(node.store.newest()).isEqualTo(before);
+    assertThat(node.save(capture)).isInstanceOf(Saved.Durable.class);
   }
 
   /** Replicas with the same state write the same bytes, so comparing files compares states. */

@@ -66,6 +66,10 @@ public final class BusyCluster {
    * @param learns whether election timeouts grow while event loops run late (ADR 43)
    */
   public BusyCluster(long seed, boolean learns) {
+    this(seed, tuning(learns, Pressure.NONE));
+  }
+
+  private BusyCluster(long seed, NodeTuning tuning) {
     this.random = new Xoshiro256(seed);
     this.checker = new ClusterChecker(timeline, trace, new EventCounts(), violations, NODES, NODES);
     this.network = new SimNetwork(timeline, new NetworkFaults(random), checker, NODES);
@@ -80,7 +84,7 @@ public final class BusyCluster {
               new DiskFaults(timeline, random, FORCE_NANOS),
               random,
               "disk-" + id,
-              tuning(learns).diskBytes());
+              tuning.diskBytes());
       NodeEnvironment environment =
           new NodeEnvironment(
               id,
@@ -88,7 +92,7 @@ public final class BusyCluster {
               timeline,
               disk,
               network,
-              tuning(learns),
+              tuning,
               checker,
               ValuePlan.inMemory(1),
               checkValues(id, disk),
@@ -108,7 +112,11 @@ public final class BusyCluster {
 
   /** A cluster whose state has reached the newest format level. */
   static BusyCluster atNewestLevel(long seed) {
-    BusyCluster cluster = new BusyCluster(seed, true);
+    return atNewestLevel(seed, Pressure.NONE);
+  }
+
+  static BusyCluster atNewestLevel(long seed, Pressure pressure) {
+    BusyCluster cluster = new BusyCluster(seed, tuning(true, pressure));
     int newest = FormatLevel.NEWEST.number();
     for (int node = 1; node <= NODES; node++) {
       cluster.kill(node);
@@ -127,7 +135,7 @@ public final class BusyCluster {
             timeline, violations, new EventCounts(), checker.committed().reference()::level));
   }
 
-  private static NodeTuning tuning(boolean learns) {
+  private static NodeTuning tuning(boolean learns, Pressure pressure) {
     return new NodeTuning(
         64 << 10,
         256 << 10,
@@ -139,7 +147,7 @@ public final class BusyCluster {
         KvLimits.DEFAULTS,
         learns,
         false,
-        Pressure.NONE,
+        pressure,
         Long.MAX_VALUE);
   }
 

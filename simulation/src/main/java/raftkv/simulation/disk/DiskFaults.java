@@ -24,6 +24,7 @@ public final class DiskFaults {
   private final long forceNanos;
   private long slowUntilNanos;
   private long extraForceNanos;
+  private long checkpointDelayNanos;
   private boolean hangs;
   private int callsToError = -1;
   private boolean failed;
@@ -49,6 +50,15 @@ public final class DiskFaults {
   public void slowDown(long eachForceNanos, long forNanos) {
     extraForceNanos = eachForceNanos;
     slowUntilNanos = timeline.baseNanos() + forNanos;
+  }
+
+  /** Makes each later checkpoint take that much longer, as one of a large state does. */
+  public void delayCheckpoints(long nanos) {
+    checkpointDelayNanos = nanos;
+  }
+
+  public long checkpointDelayNanos() {
+    return checkpointDelayNanos;
   }
 
   /** Makes all forces hang from now on, until {@link #recover}. */

@@ -73,8 +73,9 @@ final class HeapChecker {
   }
 
   private boolean exceedsLimit(KvStateMachine machine) {
+    double limit = 1.25 * environment.tuning().pressure().pinnedBytes();
     return saving != null
-        && Math.min(machine.allocatedBytes() - saving.allocatedBytes(), saving.heapBytes())
-            > 1.25 * environment.tuning().pressure().pinnedBytes();
+        && Math.min(machine.allocatedBytes() - saving.allocatedBytes(), saving.heapBytes()) > limit
+        && machine.retainedBytes() > limit;
   }
 }

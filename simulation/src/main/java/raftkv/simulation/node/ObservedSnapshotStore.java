@@ -26,6 +26,9 @@ final class ObservedSnapshotStore implements SnapshotStore {
   private final ProcessLifetime lifetime;
   private final HeapChecker heap;
 
+  /** Begins the save that is being delayed, if any. */
+  private @Nullable Runnable delayedSave;
+
   ObservedSnapshotStore(
       SnapshotStore store,
       NodeEnvironment environment,
@@ -66,6 +69,31 @@ final class ObservedSnapshotStore implements SnapshotStore {
   @Override
   public void save(StateCapture capture, long term, Consumer<Saved> done) {
     heap.onSaving(capture);
+    Runnable save = () -> saveNow(capture, term, done);
+    long delayNanos = environment.disk().faults().checkpointDelayNanos();
+    if (delayNanos == 0) {
+      save.run();
+    } else {
+      delayedSave = save;
+      environment.timeline().after(delayNanos, () -> report(this::endDelay));
+    }
+  }
+
+  private void endDelay() {
+    Runnable save = delayedSave;
+    delayedSave = null;
+    if (save != null) {
+      save.run();
+    }
+  }
+
+  @Override
+  public void abandon() {
+    endDelay();
+    store.abandon();
+  }
+
+  private void saveNow(StateCapture capture, long term, Consumer<Saved> done) {
     store.save(
         capture,
         term,

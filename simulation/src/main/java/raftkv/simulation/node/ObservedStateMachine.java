@@ -189,6 +189,16 @@ final class ObservedStateMachine implements StateMachine {
   }
 
   @Override
+  public void pin() {
+    machine.pin();
+  }
+
+  @Override
+  public long retainedBytes() {
+    return machine.retainedBytes();
+  }
+
+  @Override
   public long heapBytes() {
     return machine.heapBytes();
   }

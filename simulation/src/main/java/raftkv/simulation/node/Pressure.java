@@ -61,6 +61,10 @@ public record Pressure(
         segmentBytes / 4, NONE.uncommittedEntries, requests, segmentBytes, NONE.pinnedBytes);
   }
 
+  public Pressure withPinnedBytes(long bytes) {
+    return new Pressure(commandBytes, uncommittedEntries, requests, cachedLogBytes, bytes);
+  }
+
   /** Whether a few writes fill the write window. */
   public boolean hasNarrowWindow() {
     return requests.writes().maxCost() < KvService.WRITE_WINDOW_COST;

@@ -12,6 +12,7 @@ import raftkv.simulation.busy.DeafCandidateCheck;
 import raftkv.simulation.busy.DelayJumpCheck;
 import raftkv.simulation.busy.DeposedLeaderCheck;
 import raftkv.simulation.busy.PartnerCheck;
+import raftkv.simulation.busy.PausedSuccessorCheck;
 import raftkv.simulation.busy.PowerCutCheck;
 import raftkv.simulation.busy.PromptnessCheck;
 import raftkv.simulation.busy.ReadLivenessCheck;
@@ -37,6 +38,7 @@ public final class SeedRun {
           PromptnessCheck::run,
           RestartedFollowerCheck::run,
           StalledRenewalsCheck::run,
+          PausedSuccessorCheck::run,
           PowerCutCheck::duringAppends,
           PowerCutCheck::duringSnapshots,
           PowerCutCheck::ofAllWithADamagedLastWrite,
