@@ -4,6 +4,7 @@ import contextlib
 import json
 import re
 import resource
+import signal
 import socket
 import subprocess
 import threading
@@ -11,6 +12,7 @@ import time
 from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
+from pathlib import Path
 
 from applications import GO_CLIENT, Driver, Reports, start_driver
 from cluster import Cluster, Node, Result, System, each, seconds_until, together
@@ -293,6 +295,44 @@ class FullCluster:
         return [node for node in self.cluster.nodes if not node.is_running()]
 
 
+def paused_followers(session: Session, system: System) -> None:
+    """Both followers of a half-full store write a checkpoint that takes 90 s, and the leader is stopped.
+
+    Overwrites of hot keys must not pause them. Overwrites of all keys do, and the new leader must still renew a lease.
+    """
+    title = "128 MiB: paused followers"
+    if not session.chosen([title]):
+        return
+    library = session.work / "slow_checkpoint.so"
+    source = Path(__file__).with_name("slow_checkpoint.c")
+    subprocess.run(["gcc", "-shared", "-fPIC", "-o", library, source], check=True)
+    with session.cluster(system) as cluster:
+        store = FullCluster(session, cluster, 128)
+        store.keys = int(store.keys * 0.5 / FULL)
+        cluster.environment["LD_PRELOAD"] = str(library)
+        cluster.set_speed(UNLIMITED)
+        cluster.start()
+        store.overwrite(1)
+        leader = cluster.leader()
+        followers = [node for node in cluster.nodes if node is not leader]
+        lease = {"ID": leader.post("/v3/lease/grant", {"TTL": 600})["ID"]}
+
+        def without_reads() -> int:
+            return sum(each(followers, lambda node: seconds_until(node.serves, 3) > 3))
+
+        def renews() -> bool:
+            return any("result" in node.post("/v3/lease/keepalive", lease, timeout=2) for node in followers)
+
+        each(followers, lambda node: cli(node, "--timeout=2s", "snapshot"))
+        leader.load("put", size=VALUE_BYTES, keys=1024, in_flight=1000, count=store.keys)
+        session.record(cluster, f"{title}: without reads after hot keys", without_reads(), at_most=0)
+        store.overwrite(1)
+        session.record(cluster, f"{title}: with reads after all keys", 2 - without_reads(), at_most=0)
+        leader.stop(signal.SIGTERM)
+        session.record(cluster, f"{title}: seconds without renewals", seconds_until(renews, 30), at_most=20)
+        session.record(cluster, f"{title}: nodes that ended", len(store.ended()) - 1, at_most=0)
+
+
 def rows(heap_mib: int, mb_per_second: int) -> dict[str, Callable[[FullCluster], None]]:
     loads = (
         *(FullCluster.catch_up, FullCluster.oversized_transactions, FullCluster.hung_followers),
@@ -385,6 +425,7 @@ def heap(session: Session) -> None:
     for system in session.systems:
         for title in session.chosen(CROWDS):
             CROWDS[title](session, system, title)
+        paused_followers(session, system)
         # One cluster has the CPU while the other waits for its volumes.
         with ThreadPoolExecutor(2) as pool:
             try:
