@@ -24,6 +24,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.client.ClientConfig;
+import raftkv.client.KvClient;
+import raftkv.client.TlsConfig;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
 import raftkv.tls.ExternalCa;
@@ -100,6 +103,27 @@ final class ExternalCaClusterTest {
         .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofSeconds(1))
         .until(() -> metrics().contains("\nraftkv_client_certificates_expiring 1\n"));
+  }
+
+  @Test
+  void aClientWhoseCertificateHasExpiredContinuesWithTheRenewedOne() throws IOException {
+    cluster = Internals.clusterIn(directory, 1).build();
+    start(1);
+    Instant end = Instant.now().minusSeconds(60);
+    Path own = directory.resolve("web");
+    TlsFiles files =
+        CA.issue(ExternalCa.Template.leaf("CN=web", Usage.CLIENT).until(end)).write(own);
+    ClientConfig config =
+        ClientConfig.of(List.of("127.0.0.1:" + cluster.port(1)))
+            .withTimeout(Duration.ofSeconds(60))
+            .withTls(TlsConfig.of(files.authorities(), files.certificate(), files.key()));
+
+    try (KvClient client = KvClient.connect(config)) {
+      Files.delete(files.key());
+      CA.issue("CN=web", Usage.CLIENT).write(own);
+
+      assertThat(client.put("key", "value").version()).isEqualTo(1);
+    }
   }
 
   private String metrics() throws IOException {

@@ -309,8 +309,9 @@ final class Endpoint {
   }
 
   private NodeChannel newConnection() {
+    ClientTls tls = engine.reloadTls();
     return new NodeChannel(
-        address, engine.loop(), engine.tls(), engine.tlsServerName(), dialer, engine.cluster());
+        address, engine.loop(), tls, engine.tlsServerName(), dialer, engine.cluster());
   }
 
   private void closeCandidates() {

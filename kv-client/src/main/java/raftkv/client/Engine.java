@@ -30,10 +30,12 @@ final class Engine implements AutoCloseable {
   /** How long a node that hangs can delay {@link #close}. */
   private static final long PIPELINE_END_NANOS = 500_000_000L;
 
+  /** An outage causes many connection attempts, and a CA bundle can be large. */
+  private static final long TLS_RELOAD_NANOS = 1_000_000_000L;
+
   private final ClientConfig config;
   private final ClientLoop loop;
   private final Contract contract;
-  private final @Nullable ClientTls tls;
   private final @Nullable String tlsServerName;
   private final List<Endpoint> configured;
 
@@ -50,6 +52,9 @@ final class Engine implements AutoCloseable {
   private final SeenIndex seenIndex;
   private final SharedTimer timer;
   private final Set<PendingRequest<?, ?, ?>> pending = new LinkedHashSet<>();
+
+  private @Nullable ClientTls tls;
+  private long tlsReadNanos = System.nanoTime();
 
   final LocalQueues localQueues = new LocalQueues();
   final KeepAlives keepAlives = new KeepAlives();
@@ -131,7 +136,12 @@ final class Engine implements AutoCloseable {
     return questions;
   }
 
-  @Nullable ClientTls tls() {
+  /** Returns what a new connection uses, which may be a renewed certificate or CA. */
+  @Nullable ClientTls reloadTls() {
+    if (tls != null && System.nanoTime() - tlsReadNanos >= TLS_RELOAD_NANOS) {
+      tls = tls.renewed(Objects.requireNonNull(config.tls()));
+      tlsReadNanos = System.nanoTime();
+    }
     return tls;
   }
 

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The PEM files for TLS, from {@code kv-server cert client NAME} or an existing PKI. The key may be
  * PKCS #8, PKCS #1 or SEC1, must not be encrypted, and may share a file with the certificate. Nodes
- * are verified by CA and host name.
+ * are verified by CA and host name. New connections use the files' current contents, so a renewal
+ * needs no restart.
  *
  * <pre>{@code
  * ClientConfig config =

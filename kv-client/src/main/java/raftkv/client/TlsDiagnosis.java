@@ -27,13 +27,14 @@ record TlsDiagnosis(TlsProblem problem, String text) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       String message = String.valueOf(cause.getMessage());
       if (cause instanceof ServerCheck.Untrusted untrusted) {
-        return new TlsDiagnosis(untrusted.problem, message);
+        return new TlsDiagnosis(untrusted.problem, message + tls.reloadNote());
       }
       if (cause instanceof NotSslRecordException) {
         return new TlsDiagnosis(TlsProblem.SERVER_USES_PLAINTEXT, "the node does not use TLS");
       }
       if (CERTIFICATE_ALERT.matcher(message).find()) {
-        return ofOwnCertificate(tls.chain());
+        TlsDiagnosis own = ofOwnCertificate(tls.chain());
+        return new TlsDiagnosis(own.problem, own.text + tls.reloadNote());
       }
       if (cause instanceof SSLException) {
         general = new TlsDiagnosis(TlsProblem.OTHER, "the handshake failed: " + message);

@@ -10,7 +10,7 @@ import org.apache.logging.log4j.Logger;
 import raftkv.tls.Subjects;
 
 /**
- * Warns about clients whose certificates expire soon. Most clients read theirs only when they
+ * Warns about clients whose certificates expire soon. Many clients read theirs only when they
  * start, so a renewed file does not show that they will go on working. Owned by the loop.
  */
 final class ExpiringClients {
@@ -55,7 +55,7 @@ final class ExpiringClients {
     } else if (last != null || expiring.size() < MAX_TRACKED) {
       expiring.put(certificate, new Use(nowMillis, nowMillis));
       LOG.warn(
-          "the certificate of the client {} ends in {} days, on {}: renew it, and restart the client",
+          "the certificate of the client {} ends in {} days, on {}: renew it, and restart a client that does not reload it",
           Subjects.holder(certificate),
           Math.max(0, TimeUnit.MILLISECONDS.toDays(endMillis(certificate) - nowMillis)),
           certificate.getNotAfter().toInstant());

@@ -59,8 +59,12 @@ public final class Pem {
     }
   }
 
-  /** Splits the text into blocks; the name is for error messages. */
-  private Pem(String name, String text) throws PemException {
+  /**
+   * Splits a text from {@link #readText} into blocks. The name is for error messages.
+   *
+   * @throws PemException if the text is empty, truncated or of another format
+   */
+  public Pem(String name, String text) throws PemException {
     this.name = name;
     Matcher begin = BEGIN.matcher(text);
     int position = 0;

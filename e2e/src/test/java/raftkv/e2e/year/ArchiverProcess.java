@@ -20,25 +20,17 @@ final class ArchiverProcess {
   private final Deployment site;
   private final Path archive;
   private final long startMillis = System.currentTimeMillis();
-  private Daemon daemon;
+  private final Daemon daemon;
 
   ArchiverProcess(Deployment site) throws IOException {
     this.site = site;
     this.archive = site.directory.resolve("archive");
-    this.daemon = launch();
-  }
-
-  private Daemon launch() throws IOException {
-    return site.launch("archiver", site.cli().with("backup", "--follow", archive.toString()));
+    this.daemon =
+        site.launch("archiver", site.cli().with("backup", "--follow", archive.toString()));
   }
 
   long pid() {
     return daemon.pid();
-  }
-
-  void restart() throws IOException {
-    daemon.close();
-    daemon = launch();
   }
 
   /** Waits until the cluster knows that the archive has this index. */

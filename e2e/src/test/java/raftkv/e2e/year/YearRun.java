@@ -146,9 +146,8 @@ class YearRun {
     // The nodes look at their files every ten seconds.
     jump(Duration.ofDays(1), 1);
     nodes.forEach(node -> node.awaitLog("uses a new certificate"));
-    eventually("a warning that the archiver still has its old certificate")
+    eventually("a warning that the archiver's connection still has the old certificate")
         .until(() -> isLogged(CLIENT_WARNING + " 4 days"));
-    archiver.restart();
     useAll();
     say("the certificates were renewed after their warnings");
   }
