@@ -15,6 +15,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CleanEnvironment;
 import raftkv.client.KvClient;
 import raftkv.client.ReadMode;
@@ -135,6 +137,49 @@ class LockCommandIT {
           .until(
               () -> Program.run(directory, Map.of(), Waiting.PATIENCE, isRunning).exitCode() != 0);
     }
+  }
+
+  /** {@code timeout} moves to a process group of its own, and so survives the signal. */
+  @Test
+  void commandEndsIfTheProcessGroupOfKvCliIsKilled() {
+    String job = "timeout 100 flock busy sh -c 'kill -s KILL -- -$0; sleep 100' $PPID";
+    String cli = Installation.launcher("kv-cli").toString();
+    String call = "setsid \"$0\" --endpoints $1 --timeout 30s lock job -- sh -c \"exec $2\"";
+    shell(call + " >/dev/null 2>&1", cli, cluster.node(1).endpoint(), job);
+
+    assertThat(directory.resolve("busy")).exists();
+    Waiting.eventually("the command ends").until(() -> isFree("busy"));
+  }
+
+  /** A worker and a daemon lose their parent at once, so kv-cli never sees them as descendants. */
+  @ParameterizedTest
+  @ValueSource(strings = {"KILL", "TERM"})
+  void orphanEndsWithTheCommandButADaemonKeepsRunning(String signal) throws IOException {
+    String script =
+        """
+        exec >/dev/null 2>&1
+        (flock worker sh -c 'trap ": >asked; exit" TERM; : >works; sleep 100 & wait' &)
+        (setsid flock daemon sh -c ': >serves; for i in $(seq 999); do
+          [ ! -e go ] || break; sleep 0.1; done; : >alive' &)
+        until [ -e works ] && [ -e serves ]; do sleep 0.01; done
+        kill -s %s $PPID; exec sleep 100
+        """;
+    lock(script.formatted(signal));
+
+    Waiting.eventually("the worker ends").until(() -> isFree("worker"));
+    assertThat(Files.exists(directory.resolve("asked"))).isEqualTo(signal.equals("TERM"));
+    Files.createFile(directory.resolve("go"));
+    Waiting.eventually("the daemon runs").until(() -> Files.exists(directory.resolve("alive")));
+  }
+
+  private boolean isFree(String file) {
+    return shell("flock -n $0 true", file).exitCode() == 0;
+  }
+
+  private Program shell(String script, String... arguments) {
+    List<String> words = new ArrayList<>(List.of("sh", "-c", script));
+    words.addAll(List.of(arguments));
+    return Program.run(directory, Map.of(), Waiting.PATIENCE, words);
   }
 
   /** Its command keeps starting processes, so some are always too new for kv-cli to know. */

@@ -241,6 +241,9 @@ final class ChildProcess {
 
   /** Sends SIGTERM to all processes, and SIGKILL to those that outlast the grace period. */
   private void stopTree(UnaryOperator<Duration> graceLeft, Consumer<Duration> onKill) {
+    synchronized (this) {
+      tree.addAll(watchdog.findMarked(process));
+    }
     long startNanos = System.nanoTime();
     List<ProcessHandle> alive = refreshTree();
     ProcessHandle program = process.toHandle();

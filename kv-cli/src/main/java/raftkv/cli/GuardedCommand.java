@@ -42,6 +42,9 @@ final class GuardedCommand {
   /** The variable in which the program finds its fencing token. */
   static final String TOKEN = "KV_LOCK_TOKEN";
 
+  /** The variable with the watchdog's mark, after those of any enclosing locks. */
+  private static final String MARKS = "KV_LOCK_RUN";
+
   private static final Duration DEFAULT_STOP_TIMEOUT = Duration.ofSeconds(60);
   private static final Duration MAX_MARGIN = Duration.ofMillis(500);
   private static final Duration RENEWAL_POLL = Duration.ofMillis(10);
@@ -127,7 +130,8 @@ final class GuardedCommand {
             lock, Objects.requireNonNullElse(stopTimeout, DEFAULT_STOP_TIMEOUT), margin, isPlanned);
     OptionalInt code;
     try (Watchdog watchdog = Watchdog.start()) {
-      var variables = Map.of(TOKEN, Long.toString(lock.token()), "KV_LOCK_RUN", watchdog.mark);
+      String marks = root.terminal().environment().getOrDefault(MARKS, "") + watchdog.mark;
+      var variables = Map.of(TOKEN, Long.toString(lock.token()), MARKS, marks);
       code =
           ChildProcess.start(words, variables, stdin(), watchdog)
               .stoppingItsChildrenWhile(() -> stopTimeout != null && isPlanned.getAsBoolean())

@@ -6,7 +6,9 @@ import java.io.PrintStream;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
+import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import raftkv.os.OperatingSystem;
 
@@ -17,12 +19,28 @@ import raftkv.os.OperatingSystem;
  */
 final class Watchdog implements AutoCloseable {
   /**
-   * The last line can be half a second old, so the script looks for newer descendants. It stops
-   * each process first, which then cannot fork. Linux lists children in /proc, and slim images have
-   * no pgrep; macOS has only pgrep. The traps are for signals to the whole process group.
+   * A process whose parent has exited, as after {@code (worker &)}, is no longer a descendant.
+   * Linux still finds it by the {@link #mark} in its environment. {@code marked} prints those in
+   * the given sessions, which are kv-cli's and one that the command may lead. Any other is a
+   * daemon. With -F, BusyBox's grep would see only the first variable.
+   */
+  private static final String SEARCH =
+      """
+      session() { read -r stat </proc/$1/stat && set -- ${stat##*) } && echo $4; }
+      all() { grep -l "$0" /proc/[0-9]*/environ | cut -d / -f 3; }
+      marked() { for p in $(all); do case $(session $p) in "$1" | "$2") echo $p ;; esac; done; }
+      own=$(session $PPID)
+      """;
+
+  /**
+   * The first line is the command's id. The last can be half a second old, so the script looks for
+   * newer descendants. It stops each process first, which then cannot fork. Linux lists children in
+   * /proc, and slim images have no pgrep; macOS has only pgrep. The traps are for signals to the
+   * whole process group or service. The search is repeated, because a process may fork and exit
+   * during it.
    *
    * <p>If kv-cli dies just as the command starts, no line arrives. Linux then finds the command by
-   * the {@link #mark} in its environment, once it has had a moment to exec.
+   * its mark, once it has had a moment to exec.
    */
   private static final String SCRIPT =
       """
@@ -32,11 +50,20 @@ final class Watchdog implements AutoCloseable {
         for child in $(cat /proc/$1/task/*/children || pgrep -P $1); do end $child; done
         kill -s KILL $1
       }
-      while read -r line; do known=$line; done
-      known=${known-$(sleep 0.1; grep -lF "$0" /proc/[0-9]*/environ | cut -d / -f 3)}
+      echo ready
+      while read -r line; do first=${first-$line} known=$line; done
+      [ "$known" != released ] || exit
+      known=${known-$(sleep 0.1; all)}
       kill -s STOP $known
       for pid in $known; do end $pid; done
+      for round in 1 2 3; do for pid in $(marked $own $first); do end $pid; done; done
       """;
+
+  /** SIGKILL for kv-cli's process group can miss the command, so it must miss the watchdog too. */
+  private static final String DETACH = "exec $(command -pv setsid) /bin/sh -c \"$1\" \"$0\"";
+
+  /** A process that hangs in the kernel can block the search, and the lease may be expiring. */
+  private static final long SEARCH_MILLIS = 500;
 
   /** A random text that the command must have in its environment. */
   final String mark;
@@ -54,17 +81,39 @@ final class Watchdog implements AutoCloseable {
     return new Watchdog("", OutputStream.nullOutputStream());
   }
 
-  /** Starts one, except on Windows. */
+  /** Starts one, except on Windows, and waits until it has left the process group. */
   static Watchdog start() throws IOException {
     if (OperatingSystem.isWindows()) {
       return none();
     }
     String mark = UUID.randomUUID().toString();
-    ProcessBuilder shell = new ProcessBuilder("/bin/sh", "-c", SCRIPT, mark);
+    Process shell = run(DETACH, mark, SEARCH + SCRIPT);
+    if (shell.getInputStream().read() < 0) {
+      throw new IOException("its shell has exited");
+    }
+    return new Watchdog(mark, shell.getOutputStream());
+  }
+
+  private static Process run(String script, String mark, String argument) throws IOException {
+    ProcessBuilder shell = new ProcessBuilder("/bin/sh", "-c", script, mark, argument);
     // The caller's variables must not change the script, and its PATH may lack the programs.
     shell.environment().clear();
-    shell.redirectOutput(Redirect.DISCARD).redirectError(Redirect.DISCARD);
-    return new Watchdog(mark, shell.start().getOutputStream());
+    return shell.redirectError(Redirect.DISCARD).start();
+  }
+
+  /** Returns the processes that {@link #SEARCH} finds for a command; none if it fails. */
+  List<ProcessHandle> findMarked(Process command) {
+    if (mark.isEmpty()) {
+      return List.of();
+    }
+    try {
+      Process search = run(SEARCH + "marked $own $1", mark, "" + command.pid());
+      search.onExit().completeOnTimeout(search, SEARCH_MILLIS, TimeUnit.MILLISECONDS).join();
+      List<String> ids = search.isAlive() ? List.of() : search.inputReader().lines().toList();
+      return ids.stream().flatMap(id -> ProcessHandle.of(Long.parseLong(id)).stream()).toList();
+    } catch (IOException cannotFork) {
+      return List.of();
+    }
   }
 
   /** Replaces the processes to kill. Parents come first. */
@@ -79,7 +128,7 @@ final class Watchdog implements AutoCloseable {
   /** Ends the watchdog, which kills nothing. */
   @Override
   public void close() {
-    pipe.println();
+    pipe.println("released");
     pipe.close();
   }
 }
