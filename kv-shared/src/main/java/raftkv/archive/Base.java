@@ -58,6 +58,11 @@ public record Base(Path path, String clusterId, long index, String stateHash, lo
     return isIntact ? header.getLong(INDEX_OFFSET) : 0;
   }
 
+  /** The cluster in the first bytes of a backup; empty if they are not an intact header. */
+  public static String clusterIn(byte[] bytes) {
+    return indexIn(bytes) == 0 ? "" : FileBytes.idAt(ByteBuffer.wrap(bytes), CLUSTER_OFFSET);
+  }
+
   /** Checks the checksum of the whole file. */
   public void verify(LongConsumer progress) throws IOException {
     try (FileBytes file = FileBytes.open(path)) {

@@ -140,7 +140,8 @@ public record SingleBackup(ObjectStore.Item item, long index, boolean isRead) {
     return of(items, name -> headerOf(directory.resolve(name)), items.size(), List.of());
   }
 
-  private static byte[] headerOf(Path file) {
+  /** The first bytes of a local backup; none if it is unreadable. */
+  public static byte[] headerOf(Path file) {
     try (InputStream in = Files.newInputStream(file)) {
       return in.readNBytes(Base.HEADER_BYTES);
     } catch (IOException unreadable) {

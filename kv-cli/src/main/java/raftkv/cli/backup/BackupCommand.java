@@ -64,7 +64,7 @@ public final class BackupCommand implements Subcommand {
       paramLabel = "N",
       description =
           "Treat FILE as a directory: write a timestamped backup there, and keep only the"
-              + " newest N.")
+              + " newest N of this cluster.")
   private @Nullable Integer keep;
 
   @Option(
