@@ -8,6 +8,7 @@ for a password, and leads only to port 8443. The file "behavior" says what S3 do
                   503 for a minute. Also loses the response that completes an upload
     kms           denies access to objects, for lack of a permission on their key
     cold PATTERN  has the matching objects in Glacier
+    blank PREFIX  responds with status 200 and no result to the listings of names with that prefix
     region NAME   redirects requests that are signed for another region
 
 Each request is logged as: status or fault, signing region, method, path, range.
@@ -92,6 +93,8 @@ class Aws(Handler):
             self.refuse(403, "AccessDenied", f"User {token} is not authorized to perform: {action}")
         elif behavior == "cold" and is_object and re.search(argument, self.path):
             self.refuse(403, "InvalidObjectState", "Not valid for the object's storage class")
+        elif behavior == "blank" and re.search(f"prefix=[^&]*{argument}", self.path):
+            self.respond(200, "<html><body>Down for maintenance</body></html>")
         elif behavior == "region" and self.region() != argument:
             region = {"x-amz-bucket-region": argument}
             self.refuse(301, "PermanentRedirect", "Use the specified endpoint", region)

@@ -9,9 +9,12 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.function.Supplier;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.http.SdkHttpService;
 import software.amazon.awssdk.http.apache5.Apache5HttpClient;
@@ -55,7 +58,7 @@ public final class HttpSettings implements SdkHttpService {
     String variable = Variables.SYSTEM.first("AWS_CA_BUNDLE");
     String file = variable.isEmpty() ? bundleOfProfile() : variable;
     if (!file.isEmpty()) {
-      TrustManager[] trust = trust(variable.isEmpty() ? "ca_bundle" : "AWS_CA_BUNDLE", file);
+      TrustManager[] trust = {new Bundle(variable.isEmpty() ? "ca_bundle" : "AWS_CA_BUNDLE", file)};
       http.tlsTrustManagersProvider(() -> trust);
     }
     return http;
@@ -68,7 +71,7 @@ public final class HttpSettings implements SdkHttpService {
         .orElse("");
   }
 
-  private static TrustManager[] trust(String setting, String file) {
+  private static X509TrustManager trust(String setting, String file) {
     try (InputStream in = Files.newInputStream(Path.of(file))) {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
@@ -81,10 +84,41 @@ public final class HttpSettings implements SdkHttpService {
       TrustManagerFactory factory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       factory.init(store);
-      return factory.getTrustManagers();
+      return (X509TrustManager) factory.getTrustManagers()[0];
     } catch (IOException | GeneralSecurityException unusable) {
       throw new IllegalArgumentException(
           setting + ": " + file + " is not a readable file of PEM certificates", unusable);
+    }
+  }
+
+  /** Reads its file again before it rejects a server, so that a new CA needs no restart. */
+  private static final class Bundle implements X509TrustManager {
+    private final Supplier<X509TrustManager> reader;
+    private volatile X509TrustManager cas;
+
+    Bundle(String setting, String file) {
+      this.reader = () -> trust(setting, file);
+      this.cas = reader.get();
+    }
+
+    @Override
+    public void checkServerTrusted(X509Certificate[] path, String alg) throws CertificateException {
+      try {
+        cas.checkServerTrusted(path, alg);
+      } catch (CertificateException rejected) {
+        cas = reader.get();
+        cas.checkServerTrusted(path, alg);
+      }
+    }
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] path, String alg) throws CertificateException {
+      throw new CertificateException("this is a client");
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return cas.getAcceptedIssuers();
     }
   }
 }

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.bucket.BucketUrl;
 import raftkv.bucket.ObjectStore;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
+import software.amazon.awssdk.core.exception.NonRetryableException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -133,6 +134,9 @@ final class S3Store implements ObjectStore {
         directory,
         s3 -> {
           for (ListObjectsV2Response page : s3.listObjectsV2Paginator(request)) {
+            if (!isValid(page)) {
+              throw NonRetryableException.create("the response is not a complete listing");
+            }
             for (Item item : itemsOf(page, start.length())) {
               if (!visitor.visit(item)) {
                 return false;
@@ -141,6 +145,12 @@ final class S3Store implements ObjectStore {
           }
           return true;
         });
+  }
+
+  /** The SDK takes any response with status 200 and no continuation token for the last page. */
+  private static boolean isValid(ListObjectsV2Response page) {
+    String token = page.nextContinuationToken();
+    return Boolean.FALSE.equals(page.isTruncated()) || (token != null && !token.isEmpty());
   }
 
   private static List<Item> itemsOf(ListObjectsV2Response page, int nameStart) {

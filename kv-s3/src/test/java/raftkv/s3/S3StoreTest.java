@@ -9,6 +9,7 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
@@ -29,6 +30,8 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 
 /** Sends no request. {@code e2e/s3} and its siblings run the store against real servers. */
 final class S3StoreTest {
@@ -65,14 +68,30 @@ final class S3StoreTest {
     public void close() {}
   }
 
+  /** Responds to each listing with the next page. */
+  private record Listings(Iterator<ListObjectsV2Response.Builder> pages) implements S3Client {
+    @Override
+    public ListObjectsV2Response listObjectsV2(ListObjectsV2Request request) {
+      return pages.next().build();
+    }
+
+    @Override
+    public String serviceName() {
+      return SERVICE_NAME;
+    }
+
+    @Override
+    public void close() {}
+  }
+
   private static ObjectStore storeWith(Supplier<InputStream> bodies) {
+    return storeOf(new EncryptedBucket(bodies));
+  }
+
+  private static ObjectStore storeOf(S3Client client) {
     Reasons reasons = new Reasons(new Variables(Map.of()));
     return new S3Store(
-        "",
-        () -> new EncryptedBucket(bodies),
-        new Retries(() -> 0, reasons),
-        reasons,
-        Executors::newFixedThreadPool);
+        "", () -> client, new Retries(() -> 0, reasons), reasons, Executors::newFixedThreadPool);
   }
 
   @Test
@@ -85,6 +104,23 @@ final class S3StoreTest {
       assertThatThrownBy(() -> storeWith(() -> body).get(OBJECT, file, bytes -> {}))
           .hasCauseInstanceOf(RetryableException.class);
       assertThat(file).doesNotExist();
+    }
+  }
+
+  private static void list(ListObjectsV2Response.Builder... pages) throws IOException {
+    storeOf(new Listings(List.of(pages).iterator())).list(OBJECT, "", "", item -> true);
+  }
+
+  @Test
+  void aListingMustSayThatItHasEnded() throws IOException {
+    var more = ListObjectsV2Response.builder().isTruncated(true).nextContinuationToken("next");
+    var noResult = ListObjectsV2Response.builder();
+    var noToken = ListObjectsV2Response.builder().isTruncated(true).nextContinuationToken("");
+
+    list(more, ListObjectsV2Response.builder().isTruncated(false));
+    for (var last : List.of(noResult, noToken)) {
+      assertThatThrownBy(() -> list(last)).hasMessageEndingWith("not a complete listing");
+      assertThatThrownBy(() -> list(more, last)).hasMessageEndingWith("not a complete listing");
     }
   }
 
