@@ -295,14 +295,11 @@ class FullCluster:
         return [node for node in self.cluster.nodes if not node.is_running()]
 
 
-def paused_followers(session: Session, system: System) -> None:
+def paused_followers(session: Session, system: System, title: str) -> None:
     """Both followers of a half-full store write a checkpoint that takes 90 s, and the leader is stopped.
 
     Overwrites of hot keys must not pause them. Overwrites of all keys do, and the new leader must still renew a lease.
     """
-    title = "128 MiB: paused followers"
-    if not session.chosen([title]):
-        return
     library = session.work / "slow_checkpoint.so"
     source = Path(__file__).with_name("slow_checkpoint.c")
     subprocess.run(["gcc", "-shared", "-fPIC", "-o", library, source], check=True)
@@ -402,15 +399,17 @@ def quiet_watches(share: float, session: Session, system: System, title: str) ->
             session.record(full.cluster, f"{title}: {name}", count, at_most=at_most)
 
 
-CROWDS: dict[str, Callable[[Session, System, str], None]] = {
+# Each of these has a cluster of its own.
+SCENARIOS: dict[str, Callable[[Session, System, str], None]] = {
     "half full: busy clients": busy_clients,
     "half full: quiet watches": partial(quiet_watches, 0.5),
     "90% full: quiet watches": partial(quiet_watches, FULL),
+    "128 MiB: paused followers": paused_followers,
 }
 
 
 def heap(session: Session) -> None:
-    """Stores that are 90% full: a catch-up, huge requests, hung followers and idle connections. No node may end."""
+    """Full and half-full stores: a catch-up, huge requests, hung followers, many clients. No node may end."""
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
@@ -423,9 +422,8 @@ def heap(session: Session) -> None:
                     full.run(speed)
 
     for system in session.systems:
-        for title in session.chosen(CROWDS):
-            CROWDS[title](session, system, title)
-        paused_followers(session, system)
+        for title in session.chosen(SCENARIOS):
+            SCENARIOS[title](session, system, title)
         # One cluster has the CPU while the other waits for its volumes.
         with ThreadPoolExecutor(2) as pool:
             try:
