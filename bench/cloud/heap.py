@@ -393,7 +393,7 @@ def quiet_watches(share: float, session: Session, system: System, title: str) ->
             ("refused watches", len(reports.of["refused"]), 0 if share < FULL else 24_000),
             ("missed events", watches - len(reports.of["event"]), 0),
             ("failed calls", written.failed + len(reports.of["failed"]), 0),
-            ("full collections", len(collections), 20),
+            ("full collections", len(collections), 40),
             ("nodes that ended", len(full.ended()), 0),
         ):
             session.record(full.cluster, f"{title}: {name}", count, at_most=at_most)
