@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import raftkv.addressbook.AddressBook;
+import raftkv.node.turn.JoinSettings;
 import raftkv.raft.NodeId;
 
 /**
@@ -34,9 +35,11 @@ public record Launch(
     return "node" + node + ":" + (9_000 + node.value());
   }
 
-  /** {@code --join-required}. A sole founder starts alone, so it requires only itself. */
-  public List<String> required() {
-    return founders.size() == 1 ? join.stream().filter(address::equals).toList() : List.of();
+  /** A sole founder starts alone, so its {@code --join-required} names only itself. */
+  public JoinSettings joinSettings() {
+    List<String> required =
+        founders.size() == 1 ? join.stream().filter(address::equals).toList() : List.of();
+    return new JoinSettings(join, required, address, replace, replica);
   }
 
   /** What these options tell the address book of that node. */

@@ -1,7 +1,6 @@
 package raftkv.simulation.node;
 
 import java.util.List;
-import raftkv.node.turn.JoinSettings;
 import raftkv.node.turn.LogPolicy;
 import raftkv.node.turn.NodeConfig;
 import raftkv.node.turn.SnapshotPolicy;
@@ -93,13 +92,7 @@ public record NodeTuning(
                 checkInvariants))
         .withUpgradeDelay(0)
         .withColdStart(startsCold)
-        .withJoin(
-            new JoinSettings(
-                launch.join(),
-                launch.required(),
-                launch.address(),
-                launch.replace(),
-                launch.replica()))
+        .withJoin(launch.joinSettings())
         .withLog(new LogPolicy(retainedBytes, 4 * MIN_SEGMENTS * segmentBytes))
         .withSnapshots(
             new SnapshotPolicy(
