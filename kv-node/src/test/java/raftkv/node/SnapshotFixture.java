@@ -79,9 +79,11 @@ final class SnapshotFixture {
   /** Overwrites the keys of {@link #halfFull} until a write is refused, and returns the refusal. */
   static Outcome<Written> overwriteUntilRefused(FixedCluster cluster) {
     KvNode leader = cluster.leaderNow();
+    // A few hot keys would pin almost nothing.
+    int keys = (int) Math.max(100, leader.machine.dataBytes() / 1_200);
     for (int i = 0; i < 20_000; i++) {
       Outcome<Written> outcome =
-          cluster.await(leader.write(longKey(i % 100) + "=2", false, Routing.ANY, 100));
+          cluster.await(leader.write(longKey(i % keys) + "=2", false, Routing.ANY, 100));
       if (!outcome.isDone()) {
         return outcome;
       }
