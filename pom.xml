@@ -32,59 +32,59 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The same commit gives the same jars, byte for byte. -->
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
+    <!-- Of proto, kv-client and the starter, which run inside other people's applications. -->
+    <library.release>17</library.release>
 
-    <grpc.version>1.85.1</grpc.version>
-    <grpc.testing.version>1.83.0</grpc.testing.version>
-    <protobuf.version>4.36.1</protobuf.version>
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated classes refuse an older runtime, so this is the oldest protobuf that users of kv-client
          can have. An older protoc omits the superclass GeneratedFile, which the released classes have. -->
     <protoc.version>4.32.1</protoc.version>
-    <!-- The newest generator that the registry serves; it lags behind the runtime. -->
+    <!-- Likewise, it matches the oldest gRPC that they can have. -->
     <protoc-gen-grpc.version>1.83.1</protoc-gen-grpc.version>
     <guava.version>33.8.0-jre</guava.version>
     <!-- Guava needs a newer one than gRPC brings. -->
-    <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
+    <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
     <jspecify.version>1.0.1</jspecify.version>
     <log4j.version>2.26.1</log4j.version>
-    <jline.version>4.6.0</jline.version>
+    <jline.version>4.7.1</jline.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
-    <spring-security.version>7.2.0</spring-security.version>
+    <spring-security.version>7.2.1</spring-security.version>
     <picocli.version>4.7.7</picocli.version>
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <!-- Of kv-server and kv-cli. It is not managed, so that Spring Boot's modules keep Boot's version. -->
     <snakeyaml.version>2.7</snakeyaml.version>
     <!-- Of kv-cli, and not managed for the same reason. -->
-    <jackson.version>3.1.8</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <!-- Of kv-s3 alone. -->
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <!-- Of kv-spring-boot-starter and examples alone. Spring Integration is the version that Boot manages. -->
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
     <spring-boot3.version>3.5.16</spring-boot3.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <spring-integration.version>7.2.0</spring-integration.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <spring-integration.version>7.2.1</spring-integration.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <slf4j.version>2.0.20</slf4j.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <!-- For tests alone: programs written for etcd have to work on this product. -->
     <jetcd.version>0.8.7</jetcd.version>
 
-    <checkstyle.version>12.3.1</checkstyle.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <japicmp.version>0.26.1</japicmp.version>
-    <nullaway.version>0.14.3</nullaway.version>
-    <!-- 1.28.0 is the last that runs on 17; a profile below takes another one on 21 and later. -->
-    <google-java-format.version>1.28.0</google-java-format.version>
+    <checkstyle.version>14.6.0</checkstyle.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <japicmp.version>1.1.0</japicmp.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
 
     <config.directory>${maven.multiModuleProjectDirectory}/config</config.directory>
     <!-- Profile "lint" checks the comments, which slows the compiler down. -->
     <doclint>-Xdoclint:none</doclint>
     <lint.categories>-Xlint:all</lint.categories>
-    <!-- Set for newer virtual machines by a profile below. -->
-    <test.jvm.newer/>
+    <!-- Netty uses both, and Java would warn. -->
+    <test.jvm.native>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.native>
     <!-- Most tests run faster without C2. Turning it off also shrinks the default code cache to 48 MB. Modules whose
          long tests compute for minutes use C2, with less inlining, because each fork compiles the same code again. -->
     <test.jvm.c1>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=128m</test.jvm.c1>
@@ -95,7 +95,7 @@
     <test.jvm.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.jvm.pages>
     <!-- Loads classes without verifying them, and without a full GC each time the metaspace grows. -->
     <test.jvm.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=128m</test.jvm.classes>
-    <test.jvm>-Xmx768m -XX:+UseSerialGC ${test.jvm.classes} ${test.jvm.compiler} ${test.jvm.pages} ${test.jvm.newer}</test.jvm>
+    <test.jvm>-Xmx768m -XX:+UseSerialGC ${test.jvm.classes} ${test.jvm.compiler} ${test.jvm.pages} ${test.jvm.native}</test.jvm>
     <!-- How many JVMs run a module's tests. Each one loads and compiles the same code again, which costs more
          than most default tests do. Only the large modules that others wait for get two, because nothing else
          can be built meanwhile. Many long tests wait, so they get more JVMs than there are cores. -->
@@ -181,11 +181,6 @@
         <groupId>io.github.java-diff-utils</groupId>
         <artifactId>java-diff-utils</artifactId>
         <version>${java-diff-utils.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.grpc</groupId>
-        <artifactId>grpc-testing</artifactId>
-        <version>${grpc.testing.version}</version>
       </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
@@ -289,12 +284,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -321,7 +316,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -333,7 +328,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -360,17 +355,17 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
-          <version>3.6.4</version>
+          <version>3.8.1</version>
         </plugin>
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>flatten-maven-plugin</artifactId>
-          <version>1.8.0</version>
+          <version>1.10.2</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -380,7 +375,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-source-plugin</artifactId>
-          <version>3.4.0</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -390,7 +385,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <version>2.7.1</version>
+          <version>2.11.1</version>
         </plugin>
         <plugin>
           <groupId>org.vafer</groupId>
@@ -479,7 +474,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -510,7 +505,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.10.4</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -560,10 +555,10 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireUpperBoundDeps/>
                 <banDuplicatePomDependencyVersions/>
@@ -579,24 +574,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <id>newer-formatter</id>
-      <activation>
-        <jdk>[21,)</jdk>
-      </activation>
-      <properties>
-        <google-java-format.version>1.30.0</google-java-format.version>
-      </properties>
-    </profile>
-    <profile>
-      <id>newer-test-jvm</id>
-      <activation>
-        <jdk>[24,)</jdk>
-      </activation>
-      <properties>
-        <test.jvm.newer>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.newer>
-      </properties>
-    </profile>
     <!-- What is installed: see dist. -->
     <profile>
       <id>dist</id>
@@ -664,8 +641,9 @@
         <maven.shade.skip>true</maven.shade.skip>
         <exec.skip>true</exec.skip>
         <!-- Off: a constant lambda, TreeMap as a type that says its order, and formats whose codes are
-             documented as places in an enum. -->
-        <errorprone.flags>-XepExcludedPaths:.*/target/.*generated-sources/.* -Xep:UnnecessaryLambda:OFF -Xep:NonApiType:OFF -Xep:EnumOrdinal:OFF</errorprone.flags>
+             documented as places in an enum. Also templates as named constants, and chains of instanceof:
+             a switch on types generates a class at its first use, which would slow each start. -->
+        <errorprone.flags>-XepExcludedPaths:.*/target/.*generated-sources/.* -Xep:UnnecessaryLambda:OFF -Xep:NonApiType:OFF -Xep:EnumOrdinal:OFF -Xep:InlineFormatString:OFF -Xep:IfChainToSwitch:OFF</errorprone.flags>
       </properties>
       <build>
         <directory>${project.basedir}/target/lint/target</directory>

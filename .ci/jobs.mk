@@ -17,7 +17,7 @@ newest := $(strip $(file <config/releases.txt))
 # --- The build
 
 compile build build-packages: private kind = setup
-compile: ; on_default_jdk mvn -B -q -DskipTests -Dexec.skip -Pclients package
+compile: ; mvn -B -q -DskipTests -Dexec.skip -Pclients package
 build: compile; bin/make-archives --if-missing
 build-packages: build; without_compiling build_packages
 
@@ -38,13 +38,13 @@ built = build test-programs
 # --- The gate. Its first part also builds the tree.
 
 gate-first: default-tests lint-scripts alerts
-default-tests: test-programs; without_skips on_default_jdk mvn -B -T 2 verify
+default-tests: test-programs; without_skips mvn -B -T 2 verify
 lint-scripts: ; lint_other_languages
 alerts: test-programs; promtool test rules monitoring/alerts_test.yml
 
 gate-rest: lint-java simulator packages languages readme-calls failover partition api upgrade fuzz raft-page long-tests process-tests
 lint-java: private kind = spare
-lint-java: ; on_default_jdk lint_java
+lint-java: ; lint_java
 simulator: build; .ci/seeds --simulator
 packages languages: build-packages test-programs; e2e/$@
 readme-calls: $(built); e2e/readme-calls "$$(.ci/install-buf)"
@@ -133,22 +133,17 @@ nginx: $(built); from_debian nginx=nginx; process_test NginxRun
 s3-from-etcd: $(built); e2e/s3 --from-etcd
 s3-weeks-%: $(built); e2e/s3-weeks $*
 spring-demo: $(built); demo/spring.sh
-spring-versions: $(built); on_default_jdk without_rebuild e2e/spring/check --all
+spring-versions: $(built); without_rebuild e2e/spring/check --all
 
 ## year        a cluster and its clients age by a year
 year: $(built) patroni-programs; with_postgres process_test YearRun
 
-## jdks        the default tests on JDK 21; on JDK 25 as an ordinary user, in awkward surroundings
-jdks: jdk-21 newcomer
-jdk-21:
-	from_conda target/jdk21 openjdk=21
-	git archive --prefix=tree/ "$$CI_TREE" | tar -x -C "$$scratch"
-	JAVA_HOME=$$PWD/target/jdk21/lib/jvm mvn -B -V -f "$$scratch/tree" verify
+## newcomer    the default tests as an ordinary user, in awkward surroundings
 newcomer: ; from_debian localedef=libc-bin locale-gen=locales; e2e/newcomer "$$CI_TREE"
 
 ## windows     the default tests and a cluster on a Windows JDK, under Wine
 windows: private kind = alone
-windows: build; trap 'bin/make-archives --if-missing' EXIT; on_default_jdk e2e/windows
+windows: build; trap 'bin/make-archives --if-missing' EXIT; e2e/windows
 
 ## docker      the quick start, from a clone with CRLF
 docker: quick-start quick-start-tls docker-failover

@@ -98,18 +98,11 @@ install_test_programs() {
 
 install_cloud_compiler() { from_debian gcc=gcc /usr/include/openssl/ssl.h=libssl-dev; }
 
-# The packages ship Java 25, so nodes are tested on it. JAVA25_HOME names a JDK that is not in /usr/lib/jvm.
-use_java25() {
-  default_jdk=${JAVA_HOME:-}
-  export JAVA25_HOME=${JAVA25_HOME:-$(find /usr/lib/jvm -maxdepth 1 -name '*-25-*' | sed -n 1p)}
-  [ -x "$JAVA25_HOME/bin/javac" ] || die "install a JDK 25, or set JAVA25_HOME"
-  export JAVA_HOME=$JAVA25_HOME
+# Some checks pass the JDK on to a user or a machine without this PATH.
+export_java_home() {
+  JAVA_HOME=${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac)")")")}
+  export JAVA_HOME
 }
-
-on_default_jdk() (
-  if [ -n "$default_jdk" ]; then JAVA_HOME=$default_jdk; else unset JAVA_HOME; fi
-  "$@"
-)
 
 with_postgres() { PATH=$(printf '%s\n' /usr/lib/postgresql/*/bin | sort -V | tail -n 1):$PATH "$@"; }
 
@@ -192,7 +185,7 @@ build_packages() {
 }
 
 # Prints the release's directory. It gets no class archives, because making them starts nodes.
-build_release() { MAVEN_OPTS="${MAVEN_OPTS:-} -Dexec.skip=true" on_default_jdk e2e/build-release "$1"; }
+build_release() { MAVEN_OPTS="${MAVEN_OPTS:-} -Dexec.skip=true" e2e/build-release "$1"; }
 
 # compare_with TREE: both get an AOT cache, as in the packages. The other jobs run without one.
 compare_with() {

@@ -81,6 +81,8 @@
                 <configuration>
                   <outputDirectory>${project.build.directory}/lib</outputDirectory>
                   <stripVersion>true</stripVersion>
+                  <!-- Jackson 2 and 3 have jars of the same name. -->
+                  <prependGroupId>true</prependGroupId>
                 </configuration>
               </execution>
             </executions>

@@ -9,6 +9,10 @@
   <artifactId>kv-client</artifactId>
   <description>The client library: leader discovery, sessions, retries</description>
 
+  <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>raftkv</groupId>

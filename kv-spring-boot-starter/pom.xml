@@ -10,6 +10,7 @@
   <description>Spring Boot support: the client as a bean, live configuration, locks and health</description>
 
   <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- Loading Spring and a node takes longer than the tests, so they share one JVM. -->
     <test.forks.long>1</test.forks.long>

@@ -10,6 +10,7 @@
   <description>The messages and services, generated from the proto files here, and what every client needs to connect: addresses and PEM files</description>
 
   <properties>
+    <maven.compiler.release>${library.release}</maven.compiler.release>
     <!-- Generated code carries the comments of the proto files, which are not Javadoc. -->
     <doclint>-Xdoclint:none</doclint>
   </properties>
@@ -46,7 +47,7 @@
           </execution>
         </executions>
         <configuration>
-          <protocVersion>${protoc.version}</protocVersion>
+          <protoc>${protoc.version}</protoc>
           <sourceDirectories>
             <sourceDirectory>${project.basedir}</sourceDirectory>
           </sourceDirectories>
@@ -59,14 +60,14 @@
           <importPaths>
             <importPath>${project.basedir}/third_party</importPath>
           </importPaths>
-          <binaryMavenPlugins>
-            <binaryMavenPlugin>
+          <plugins>
+            <plugin kind="binary-maven">
               <groupId>io.grpc</groupId>
               <artifactId>protoc-gen-grpc-java</artifactId>
               <version>${protoc-gen-grpc.version}</version>
               <options>@generated=omit</options>
-            </binaryMavenPlugin>
-          </binaryMavenPlugins>
+            </plugin>
+          </plugins>
           <failOnMissingSources>false</failOnMissingSources>
           <!-- Otherwise old code stays when only options change. -->
           <incrementalCompilation>false</incrementalCompilation>

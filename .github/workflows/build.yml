@@ -1,4 +1,4 @@
-# The README's test command on each platform and JDK that it supports, and the linters. The gate, .ci/run, needs root on Debian.
+# The README's test command on each platform that it supports, and the linters. The gate, .ci/run, needs root on Debian.
 name: build
 
 on:
@@ -15,7 +15,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        java: [17, 21, 25]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
@@ -23,7 +22,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: 25
           cache: maven
       - run: mvn -B verify
 
@@ -35,7 +34,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get -q update && sudo apt-get -q -y install shellcheck cppcheck libssl-dev

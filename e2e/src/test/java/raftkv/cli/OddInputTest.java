@@ -50,7 +50,7 @@ class OddInputTest {
   private static KvCluster cluster;
 
   /** The commands that read text, each with a valid input that has %s in place of its lines. */
-  private enum Reader {
+  enum Reader {
     SHELL("shell", "%s"),
     TXN("txn", "%s"),
     TXN_IN_SHELL("shell", "txn\n%s"),
@@ -97,7 +97,7 @@ class OddInputTest {
    * @param stored the keys that it adds, which a file with a message does only with --force; null
    *     if it is refused, and changes nothing
    */
-  private record Row(
+  record Row(
       String name,
       Predicate<Reader> concerns,
       Function<Reader, byte[]> input,

@@ -122,7 +122,7 @@ class LastWriteIT {
   /** Ends when the client is closed. */
   private void keepWriting(KvClient client, int writer) {
     long number = acknowledged.get(writer) + 1;
-    CompletableFuture<?> unused =
+    CompletableFuture<?> _ =
         client
             .async()
             .put("key" + writer, KvValue.of(value(writer, number)))

@@ -136,7 +136,7 @@ class ClientContractTest {
         List<Object> before = call.state();
         FutureTask<@Nullable Object> task = new FutureTask<>(call::invoke);
         call.nextCallback.set(task);
-        var unused = call.client.async().get(call.name, ReadMode.STALE);
+        var _ = call.client.async().get(call.name, ReadMode.STALE);
 
         if (call.kind == ClientMethods.Kind.BLOCKS) {
           assertThatThrownBy(task::get).hasCauseInstanceOf(IllegalStateException.class);
@@ -356,7 +356,7 @@ class ClientContractTest {
       /** Waits for the end of what a call has started. */
       private void follow(@Nullable Object result) throws Exception {
         if (result instanceof CompletableFuture<?> future) {
-          var unused = future.thenRun(ClientContractTest::fail);
+          var _ = future.thenRun(ClientContractTest::fail);
           if (Set.of("end", "left").contains(method.getName())) {
             close(receiver);
           }

@@ -117,7 +117,7 @@ class ClientInProgramsTest {
     Watch watch = client.watch(KeyRange.key("quiet"), WatchOptions.NOW);
     CompletableFuture<Void> unblock = new CompletableFuture<>();
     CountDownLatch blocked = new CountDownLatch(1);
-    var unused =
+    var _ =
         onClientThread(
             client,
             () -> {
@@ -215,7 +215,7 @@ class ClientInProgramsTest {
     assertThat(client.tryLock("busy", OPTIONS.withPatience(Duration.ZERO))).isNull();
     Turn<Lock> waiter = client.async().lock("busy", OPTIONS);
     await().until(() -> waiter.blocker() != null);
-    var unused = lock(client, "released").release();
+    var _ = lock(client, "released").release();
 
     client.close();
 
@@ -273,6 +273,7 @@ class ClientInProgramsTest {
   }
 
   @Test
+  @SuppressWarnings("UndefinedEquals") // the identity is meant
   void pollingForTheEndKeepsNoFutures() {
     Lock lock = lock(connect(), "polled");
     CompletableFuture<Lease.End> early = lock.end();
@@ -336,7 +337,7 @@ class ClientInProgramsTest {
   private CompletableFuture<Void> onClientThread(KvClient client, Runnable callback) {
     Lock lock = lock(client, "trigger");
     CompletableFuture<Void> done = new CompletableFuture<>();
-    var unused = lock.end().thenRun(callback).whenComplete((none, failure) -> done.complete(null));
+    var _ = lock.end().thenRun(callback).whenComplete((none, failure) -> done.complete(null));
     observer.delete(lock.key());
     return done;
   }

@@ -44,7 +44,7 @@ final class ReflectionClient {
 
   private ReflectionClient(Channel channel) {
     this.channel = channel;
-    this.schemas = SCHEMAS.computeIfAbsent(channel, unused -> new ConcurrentHashMap<>());
+    this.schemas = SCHEMAS.computeIfAbsent(channel, _ -> new ConcurrentHashMap<>());
   }
 
   /** A client of that node only. */

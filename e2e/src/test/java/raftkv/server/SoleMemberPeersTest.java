@@ -49,7 +49,7 @@ final class SoleMemberPeersTest {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", cluster.port(1)).usePlaintext().build();
     try {
-      var unused = RaftPeerGrpc.newBlockingStub(channel).probe(ProbeRequest.getDefaultInstance());
+      var _ = RaftPeerGrpc.newBlockingStub(channel).probe(ProbeRequest.getDefaultInstance());
       return Status.Code.OK;
     } catch (StatusRuntimeException refused) {
       return refused.getStatus().getCode();

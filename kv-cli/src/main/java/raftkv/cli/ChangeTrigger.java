@@ -69,7 +69,7 @@ final class ChangeTrigger {
           root.note(
               "the command exited with code " + code + "; retrying in " + pause.toSeconds() + " s");
         }
-        var unused = watch.next(code == 0 ? LockOptions.FOREVER : pause);
+        var _ = watch.next(code == 0 ? LockOptions.FOREVER : pause);
       } catch (KvException failure) {
         // The compacted history may have held a change, and a restore may have undone one.
         if (!List.of(KvException.COMPACTED, KvException.CLUSTER_MISMATCH)

@@ -65,7 +65,7 @@ final class EditedInput implements ShellInput, AutoCloseable {
   @Override
   public @Nullable String next(String prompt) throws InterruptedIOException {
     // Ctrl-C may have come when the last command had just ended.
-    boolean unused = Thread.interrupted();
+    var _ = Thread.interrupted();
     try {
       return reader.readLine(prompt);
     } catch (UserInterruptException givenUp) {

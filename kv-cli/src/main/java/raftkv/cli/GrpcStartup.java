@@ -115,7 +115,7 @@ final class GrpcStartup implements Runnable {
       channel.shutdownNow();
     } finally {
       // A thread that waits in a selector would delay the JVM's exit by 300 ms.
-      var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
 }

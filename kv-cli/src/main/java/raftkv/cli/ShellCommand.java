@@ -38,7 +38,7 @@ final class ShellCommand implements Subcommand {
     shared.preparePassword();
     if (shared.terminal().isInteractive()) {
       try (EditedInput input = new EditedInput(shared, Commands.names())) {
-        int unused = runAll(shared, input);
+        var _ = runAll(shared, input);
         return ExitCode.DONE;
       }
     }

@@ -97,6 +97,7 @@ public record ClientConfig(
   }
 
   /** Whether there is a listener. */
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   boolean isTraced() {
     return trace != NO_TRACE;
   }

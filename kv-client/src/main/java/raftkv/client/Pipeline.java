@@ -116,6 +116,7 @@ final class Pipeline {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   private void withdraw(QueuedCall<?, ?> request) {
     for (Iterator<QueuedCall<?, ?>> each = waiting.iterator(); each.hasNext(); ) {
       if (each.next().callback() == request.callback()) {

@@ -233,6 +233,7 @@ abstract class MemoryHost implements Transport {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // the identity is meant
     public void accept(MemoryHost gone) {
       if (gone == host) {
         end(Outcome.refused(Refusal.unknown(Refusal.Cause.LINK_LOST, true)));

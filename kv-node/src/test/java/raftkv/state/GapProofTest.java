@@ -100,7 +100,7 @@ final class GapProofTest {
 
     List<String> inDetail(List<History.Change> changes) {
       return changes.stream()
-          .sorted(Comparator.comparing(History.Change::index).thenComparing(GapProofTest::words))
+          .sorted(Comparator.comparingLong(History.Change::index).thenComparing(GapProofTest::words))
           .map(
               change ->
                   "%d %s %s %s"

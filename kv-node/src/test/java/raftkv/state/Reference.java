@@ -28,9 +28,9 @@ final class Reference {
     Comparator<KvEntry> order =
         switch (query.order().by()) {
           case KEY -> Comparator.comparing(KvEntry::keyText);
-          case VERSION -> Comparator.comparing(KvEntry::version);
-          case CREATE_INDEX -> Comparator.comparing(KvEntry::createIndex);
-          case MOD_INDEX -> Comparator.comparing(KvEntry::modIndex);
+          case VERSION -> Comparator.comparingLong(KvEntry::version);
+          case CREATE_INDEX -> Comparator.comparingLong(KvEntry::createIndex);
+          case MOD_INDEX -> Comparator.comparingLong(KvEntry::modIndex);
           case VALUE -> Comparator.comparing(entry -> entry.value().text());
         };
     within.sort(query.order().descending() ? Collections.reverseOrder(order) : order);

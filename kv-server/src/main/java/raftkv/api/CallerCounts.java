@@ -42,7 +42,7 @@ public final class CallerCounts {
     turn();
     return last.entrySet().stream()
         .map(entry -> new Caller(name(entry.getKey()), entry.getValue()[0]))
-        .sorted(Comparator.comparing(Caller::messages).reversed().thenComparing(Caller::host))
+        .sorted(Comparator.comparingLong(Caller::messages).reversed().thenComparing(Caller::host))
         .limit(count)
         .toList();
   }

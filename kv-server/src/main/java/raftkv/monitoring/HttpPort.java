@@ -121,7 +121,7 @@ public final class HttpPort implements AutoCloseable {
             wallMillis);
     port.bind(address);
     long seconds = TrafficHistory.INTERVAL.toSeconds();
-    var unused =
+    var _ =
         port.thread.scheduleWithFixedDelay(pages::sample, seconds, seconds, TimeUnit.SECONDS);
     return port;
   }
@@ -155,7 +155,7 @@ public final class HttpPort implements AutoCloseable {
     connections.add(connection);
     Future<?> timeout =
         thread.schedule(() -> disconnect(connection), CONNECTION_SECONDS, TimeUnit.SECONDS);
-    var unused =
+    var _ =
         connection
             .closeFuture()
             .addListener(

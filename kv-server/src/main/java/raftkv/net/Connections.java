@@ -198,7 +198,7 @@ final class Connections extends ChannelInboundHandlerAdapter
     Ends ends = new Ends(channel.localAddress(), channel.remoteAddress());
     open.put(ends, connection);
     Executor owner = new OnThread(context.executor());
-    var unused =
+    var _ =
         channel.closeFuture().addListener(closed -> owner.execute(() -> forget(ends, connection)));
     if (clients < maxClients) {
       clients++;
@@ -214,7 +214,7 @@ final class Connections extends ChannelInboundHandlerAdapter
     if (trials.size() > MAX_TRIALS) {
       endTrial(trials.element());
     }
-    var unused = thread.schedule(() -> endTrial(connection), TRIAL_MILLIS, TimeUnit.MILLISECONDS);
+    var _ = thread.schedule(() -> endTrial(connection), TRIAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   private void endTrial(Connection connection) {
@@ -369,7 +369,7 @@ final class Connections extends ChannelInboundHandlerAdapter
       warn();
       // Says goodbye first. If the client does not react, the connection is closed when its trial
       // ends.
-      var unused = connection.channel.close();
+      var _ = connection.channel.close();
     }
   }
 

@@ -47,7 +47,7 @@ final class FairEventLoopGroup extends MultiThreadIoEventLoopGroup {
         }
       }
 
-      /** Netty's own timeout is checked only once in 64 tasks. */
+      // Netty's own timeout is checked only once in 64 tasks.
       @Override
       protected @Nullable Runnable pollTask() {
         return inSlice && ticker().nanoTime() - sliceEndNanos > 0 ? null : super.pollTask();

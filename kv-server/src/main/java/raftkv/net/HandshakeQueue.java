@@ -89,7 +89,7 @@ final class HandshakeQueue {
     CountDownLatch served = new CountDownLatch(1);
     ClientLane.afterQuietClients(connection, served::countDown);
     try {
-      boolean unused = served.await(maxNanos, TimeUnit.NANOSECONDS);
+      var _ = served.await(maxNanos, TimeUnit.NANOSECONDS);
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
     }

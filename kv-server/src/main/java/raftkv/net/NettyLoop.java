@@ -170,7 +170,7 @@ public final class NettyLoop implements AutoCloseable {
         new InboundControl(inboundLimits, reason -> warnings.warn("dropped a call", reason));
     this.connections = new Connections(warnings, tls, inbound);
     int interval = InboundControl.CHECK_SECONDS;
-    var unused =
+    var _ =
         thread.scheduleWithFixedDelay(inbound::check, interval, interval, TimeUnit.SECONDS);
     // The thread factory adds a number to the name, which is removed here.
     thread.execute(() -> Thread.currentThread().setName(threadName));
@@ -264,7 +264,7 @@ public final class NettyLoop implements AutoCloseable {
    * @param whenLeft runs on the loop when no client has a connection
    */
   public void dismissClients(Runnable whenLeft) {
-    var unused = Check.present(portListener, "--port is open").close();
+    var _ = Check.present(portListener, "--port is open").close();
     connections.ofClients(false).forEach(Dismissal::begin);
     connections.whenClientsHaveLeft(whenLeft);
   }

@@ -175,7 +175,7 @@ final class NodeTls implements AutoCloseable {
   private SslHandler handler(Channel accepted, HandshakeQueue queue) {
     SslHandler handler = used.incoming().newHandler(accepted.alloc(), queue.of(accepted));
     handler.setHandshakeTimeout(HANDSHAKE_SECONDS, TimeUnit.SECONDS);
-    var unused =
+    var _ =
         handler
             .handshakeFuture()
             .addListener(
@@ -191,7 +191,7 @@ final class NodeTls implements AutoCloseable {
     if (cause instanceof NotSslRecordException) {
       ChannelHandlerContext socket = refused.pipeline().context(handler);
       if (socket != null) {
-        var unused = socket.writeAndFlush(Unpooled.wrappedBuffer(NOT_TLS_ALERT));
+        var _ = socket.writeAndFlush(Unpooled.wrappedBuffer(NOT_TLS_ALERT));
       }
       warnings.warn(
           "refused plain text",
@@ -229,7 +229,7 @@ final class NodeTls implements AutoCloseable {
   private void checkAfterHandshake(Channel connection) {
     SslHandler handler = connection.pipeline().get(SslHandler.class);
     if (handler != null) {
-      var unused =
+      var _ =
           handler
               .handshakeFuture()
               .addListener(
@@ -257,7 +257,7 @@ final class NodeTls implements AutoCloseable {
   @Override
   public void close() {
     for (EventExecutorGroup threads : List.of(handshakeThread, clientHandshakeThreads)) {
-      var unused = threads.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
+      var _ = threads.shutdownGracefully(0, 100, TimeUnit.MILLISECONDS);
     }
   }
 }

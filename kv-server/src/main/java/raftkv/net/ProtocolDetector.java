@@ -78,7 +78,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
         .config()
         .setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator().maxMessagesPerRead(MAX_READS));
     connection.pipeline().addLast(new FirstBytes(listener));
-    var unused = firstLoop.get().register(connection);
+    var _ = firstLoop.get().register(connection);
   }
 
   /** HTTP/1.1 has no pings, so TCP has to find watchers that have vanished. */
@@ -139,7 +139,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
       if (in.getShort(in.readerIndex()) == TLS_HANDSHAKE) {
         // Otherwise each side would wait for more bytes, and the client could not tell why.
         in.skipBytes(in.readableBytes());
-        var unused =
+        var _ =
             context
                 .writeAndFlush(Unpooled.copiedBuffer(NOT_TLS, StandardCharsets.US_ASCII))
                 .addListener(ChannelFutureListener.CLOSE);
@@ -157,7 +157,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     private void deregister(Channel connection) {
       handingOver = true;
       Executor listenerThread = new OnThread(listener.executor());
-      var unused =
+      var _ =
           connection
               .deregister()
               .addListener(done -> listenerThread.execute(() -> handOver(connection)));
@@ -185,7 +185,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     private void handOver(Channel connection) {
       if (destination != null && connection.isActive()) {
-        var unused = httpLoop.get().register(connection);
+        var _ = httpLoop.get().register(connection);
       } else if (!listener.channel().isActive() || !connection.isActive()) {
         // A gRPC client starts no call before it has the server's settings.
         Dismissal.cutOff(connection);
@@ -210,7 +210,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
     /** A reset, or a failed handshake, which {@link NodeTls} logs. */
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
   }
 }

@@ -36,7 +36,7 @@ final class TrustMonitor {
 
   void add(Channel connection) {
     open.add(connection);
-    var unused = connection.closeFuture().addListener(closed -> open.remove(connection));
+    var _ = connection.closeFuture().addListener(closed -> open.remove(connection));
   }
 
   /** Validates each distinct chain once. Too slow for the network thread. */

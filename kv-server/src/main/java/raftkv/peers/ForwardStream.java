@@ -78,6 +78,7 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
     call.request(1);
   }
 
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   boolean isOpenOn(ManagedChannel wanted) {
     return !ended && channel == wanted;
   }

@@ -156,6 +156,7 @@ final class MessageReader {
         notNegative(append.getOffer(), "offer"));
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
   private static List<LogEntry> entries(long term, LogPosition prev, AppendEntries append) {
     int count = append.getEntriesCount();
     if (count == 0) {

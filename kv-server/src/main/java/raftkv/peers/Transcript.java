@@ -56,7 +56,7 @@ final class Transcript {
    * @throws BadPeerMessage if the peer's challenge is malformed, or it has no certificate
    */
   static Transcript of(Role role, Challenge own, Challenge theirs, @Nullable SSLSession tls) {
-    var unused = MessageReader.node(theirs.getSender(), "sender");
+    var _ = MessageReader.node(theirs.getSender(), "sender");
     BadPeerMessage.unless(theirs.getNonce().size() == NONCE_BYTES, "the nonce has a wrong length");
     try {
       return new Transcript(

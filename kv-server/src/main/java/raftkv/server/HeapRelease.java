@@ -5,8 +5,6 @@ import com.sun.management.ThreadMXBean;
 import com.sun.management.VMOption;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import raftkv.ports.EventLoop;
@@ -150,14 +148,10 @@ final class HeapRelease {
     private final ThreadMXBean threads = ManagementFactory.getPlatformMXBean(ThreadMXBean.class);
     private final GarbageCollectorMXBean young;
     private final LongSupplier stateBytes;
-    private Map<Long, Long> allocatedByThread = Map.of();
-    private long allocated;
 
     Collector(GarbageCollectorMXBean young, LongSupplier stateBytes) {
       this.young = young;
       this.stateBytes = stateBytes;
-      // The main thread has done most of the start, and ends before the first check.
-      addAllocations();
     }
 
     String get(String option) {
@@ -171,20 +165,9 @@ final class HeapRelease {
     Sample sample() {
       long committed = Runtime.getRuntime().totalMemory();
       long used = committed - Runtime.getRuntime().freeMemory();
-      addAllocations();
+      long allocated = threads.getTotalThreadAllocatedBytes();
       return new Sample(
           young.getCollectionCount(), allocated, committed, used, stateBytes.getAsLong());
-    }
-
-    /** Java 17 has no total that includes the threads that have ended. */
-    private void addAllocations() {
-      Map<Long, Long> latest = new HashMap<>();
-      for (long id : threads.getAllThreadIds()) {
-        long bytes = threads.getThreadAllocatedBytes(id);
-        latest.put(id, bytes);
-        allocated += Math.max(0, bytes - allocatedByThread.getOrDefault(id, 0L));
-      }
-      allocatedByThread = latest;
     }
 
     /**

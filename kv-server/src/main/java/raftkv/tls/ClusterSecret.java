@@ -54,7 +54,7 @@ public final class ClusterSecret {
                 .map(line -> new SecretKeySpec(line.getBytes(StandardCharsets.US_ASCII), ALGORITHM))
                 .toList());
     // Loads the cryptography classes now, and not on the loop.
-    var unused = secret.sign(new byte[0]);
+    var _ = secret.sign(new byte[0]);
     return secret;
   }
 

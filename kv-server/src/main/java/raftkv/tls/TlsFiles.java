@@ -106,7 +106,7 @@ public record TlsFiles(Path certificate, Path key, Path authorities) {
     try {
       read.callers().recheck(chain, true);
       // A node is also a client of its peers.
-      var unused = new TrustedCas(read.authorities()).path(chain, Purpose.CLIENT);
+      var _ = new TrustedCas(read.authorities()).path(chain, Purpose.CLIENT);
     } catch (CertificateException untrusted) {
       if (untrusted instanceof Rejected rejected
           && rejected.reason() == Rejected.Reason.UNKNOWN_CA) {

@@ -92,7 +92,7 @@ class ClientLaneTest {
   }
 
   private void whileTheLoopIsBusy(Callable<Void> burst) throws Exception {
-    var unused = group.scheduleWithFixedDelay(this::onTimer, 0, 1, TimeUnit.MILLISECONDS);
+    var _ = group.scheduleWithFixedDelay(this::onTimer, 0, 1, TimeUnit.MILLISECONDS);
     group.submit(burst).get();
     served.await();
     group.submit(this::onTimer).get();
@@ -150,7 +150,7 @@ class ClientLaneTest {
                   serve(connection);
                 }
               });
-      var unused = lane.newLoop().register(connection).addListener(done -> registered.countDown());
+      var _ = lane.newLoop().register(connection).addListener(done -> registered.countDown());
     }
   }
 }

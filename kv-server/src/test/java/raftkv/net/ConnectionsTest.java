@@ -90,7 +90,7 @@ class ConnectionsTest {
     assertThat(backups).allMatch(Caller::isOpen);
     assertThat(oneTooMany.isOpen()).isFalse();
 
-    var unused = backups.get(0).close();
+    var _ = backups.get(0).close();
     Caller next = acceptBackup();
     pass(1_000);
 
@@ -145,7 +145,7 @@ class ConnectionsTest {
     accept();
     Caller waiting = accept();
 
-    var unused = first.close();
+    var _ = first.close();
     pass(10_000);
 
     assertThat(waiting.isOpen()).isTrue();

@@ -20,7 +20,7 @@ class FairEventLoopGroupTest {
       CompletableFuture<Long> beforePoll = new CompletableFuture<>();
       loop.execute(
           () -> {
-            var unused = loop.schedule(() -> beforePoll.complete(chained), 0, TimeUnit.SECONDS);
+            var _ = loop.schedule(() -> beforePoll.complete(chained), 0, TimeUnit.SECONDS);
             chain(loop, beforePoll);
           });
 

@@ -144,7 +144,7 @@ class ProtocolDetectorTest {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) {
       served.complete(context.channel());
-      var unused = context.writeAndFlush(bytes);
+      var _ = context.writeAndFlush(bytes);
     }
   }
 

@@ -153,7 +153,7 @@ class ForwardTest {
     var leaving = new Transport.ForwardRequest(bytes(1), true, 50_000_000_000L, 0, gone::get);
     one.loop.execute(() -> one.transport.forward(new NodeId(2), leaving, reply -> {}));
     Transport.ForwardRequest first = taken.take();
-    var unused = forward(bytes(2), 50_000_000_000L);
+    var _ = forward(bytes(2), 50_000_000_000L);
     Transport.ForwardRequest second = taken.take();
     assertThat(isAbandoned(two, first)).isFalse();
 

@@ -266,7 +266,7 @@ class SnapshotTransferTest {
   @Test
   void isAbandonedWhenTheSenderDies() throws Exception {
     sink.holds = true;
-    var unused = send(new Source(BEYOND_WINDOW), 7);
+    var _ = send(new Source(BEYOND_WINDOW), 7);
     assertThat(sink.next()).isEqualTo("piece " + PIECE);
 
     one.close();

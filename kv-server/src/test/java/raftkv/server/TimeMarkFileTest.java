@@ -25,7 +25,7 @@ class TimeMarkFileTest {
 
   private TimeMarkFile open(Worker worker) {
     TimeMarkFile file = new TimeMarkFile(directory, CAPACITY, worker, warnings::add);
-    var unused = file.load(CLUSTER);
+    var _ = file.load(CLUSTER);
     return file;
   }
 

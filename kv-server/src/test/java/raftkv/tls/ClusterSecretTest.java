@@ -3,6 +3,7 @@ package raftkv.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,7 +41,7 @@ final class ClusterSecretTest {
   @Test
   void encodingDoesNotChangeTheSecrets() throws Exception {
     for (String encoding : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
-      byte[] twoFiles = ("\ufeff" + NEW + "\r\n\ufeff" + OLD + "\r\n").getBytes(encoding);
+      byte[] twoFiles = ("\ufeff" + NEW + "\r\n\ufeff" + OLD + "\r\n").getBytes(Charset.forName(encoding));
       ClusterSecret both = ClusterSecret.read(Files.write(directory.resolve("both"), twoFiles));
 
       assertThat(both.sign(MESSAGE)).isEqualTo(read(NEW).sign(MESSAGE));

@@ -33,7 +33,7 @@ final class ClusterNode {
     ClusterNode started = new ClusterNode(settings.id(), failures);
     started.node = EmbeddedNode.start(settings, started::fail);
     started.running = true;
-    var unused =
+    var _ =
         started.failure.thenRun(
             () -> new Thread(started::kill, "kv-" + settings.id() + "-kill").start());
     return started;

@@ -77,6 +77,7 @@ final class ReadQueue {
   }
 
   /** Removes and returns the rounds up to the newest confirmed one. */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
   List<Round> takeConfirmed(long confirmedRound) {
     if (waiting.isEmpty() || waiting.getFirst().number() > confirmedRound) {
       return List.of();

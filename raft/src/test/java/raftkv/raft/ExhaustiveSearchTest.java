@@ -43,7 +43,7 @@ class ExhaustiveSearchTest {
   private static final ExploreBounds NONE = ExploreBounds.none();
 
   /** The state in which a search begins, and its bounds. */
-  private record Scene(String name, Supplier<ExploreState> start, ExploreBounds bounds) {
+  record Scene(String name, Supplier<ExploreState> start, ExploreBounds bounds) {
     @Override
     public String toString() {
       return name + ", " + bounds;

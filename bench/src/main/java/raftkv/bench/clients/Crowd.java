@@ -61,7 +61,7 @@ public final class Crowd implements Commands {
       }
       case "hold" -> {
         var end = connect(words[1], CALL_TIMEOUT).openLease(Store.LOCK_TTL).end();
-        var unused = end.thenAccept(why -> report("crowd", "lost", "kv-client: " + why));
+        var _ = end.thenAccept(why -> report("crowd", "lost", "kv-client: " + why));
       }
       case "quiet" -> {
         AsyncKv client = connect(words[1], CALL_TIMEOUT).async();
@@ -119,7 +119,7 @@ public final class Crowd implements Commands {
   }
 
   private void call(AsyncKv client, int second, int attempts) {
-    var unused =
+    var _ =
         putOrGet(client)
             .whenComplete(
                 (result, failure) -> {

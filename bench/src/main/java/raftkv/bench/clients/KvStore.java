@@ -32,7 +32,7 @@ final class KvStore implements Store {
   @Override
   public String lock(String name, Runnable onLost) {
     Lock lock = Objects.requireNonNull(client.tryLock(name, LockOptions.DEFAULT.withTtl(LOCK_TTL)));
-    var unused = lock.end().thenRun(onLost);
+    var _ = lock.end().thenRun(onLost);
     return lock.key();
   }
 

@@ -69,7 +69,7 @@ final class ConnectionPool implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = group.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
+    var _ = group.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
   }
 
   private final class Connection extends SimpleChannelInboundHandler<FullHttpResponse> {
@@ -83,7 +83,7 @@ final class ConnectionPool implements AutoCloseable {
               new ReadTimeoutHandler(timeoutSeconds),
               new HttpResponseDecoder(),
               new HttpObjectAggregator(MAX_RESPONSE_BYTES));
-      var unused =
+      var _ =
           new Bootstrap()
               .group(loop)
               .channelFactory((ChannelFactory<Channel>) () -> channel)
@@ -101,7 +101,7 @@ final class ConnectionPool implements AutoCloseable {
 
     void send(String request) {
       byte[] bytes = request.getBytes(StandardCharsets.US_ASCII);
-      var unused = channel.writeAndFlush(Unpooled.wrappedBuffer(bytes), channel.voidPromise());
+      var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(bytes), channel.voidPromise());
     }
 
     @Override
@@ -121,7 +121,7 @@ final class ConnectionPool implements AutoCloseable {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-      var unused = context.close();
+      var _ = context.close();
     }
 
     private void finish(String body, @Nullable Failure failure) {

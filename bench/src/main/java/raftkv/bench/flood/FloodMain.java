@@ -172,6 +172,7 @@ public final class FloodMain implements Callable<Integer> {
     return count;
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not a dependency
   private static void print(String format, Object... values) {
     System.out.println(String.format(Locale.ROOT, format, values));
   }

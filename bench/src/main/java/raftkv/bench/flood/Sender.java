@@ -61,7 +61,7 @@ public final class Sender implements AutoCloseable {
       MethodDescriptor<Q, ?> method,
       Q request,
       Consumer<Status.Code> done) {
-    var unused =
+    var _ =
         Unary.send(channel, method, request, TIMEOUT_SECONDS)
             .whenComplete(
                 (response, thrown) ->

@@ -97,6 +97,6 @@ public final class Channels implements AutoCloseable {
   @Override
   public void close() {
     channels.forEach(ManagedChannel::shutdownNow);
-    var unused = loop.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
+    var _ = loop.shutdownGracefully(0, 0, TimeUnit.MILLISECONDS);
   }
 }

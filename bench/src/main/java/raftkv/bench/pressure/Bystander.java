@@ -57,7 +57,7 @@ public final class Bystander {
                     new Sample(
                         (System.nanoTime() - due) / 1e6,
                         failure == null ? Status.OK : Status.fromThrowable(failure))));
-    var unused =
+    var _ =
         timer.schedule(this::send, due + intervalNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
   }
 

@@ -378,6 +378,7 @@ class SyncTest {
 
   @Test
   @Tag("long")
+  @SuppressWarnings("DistinctVarargsChecker") // each call starts a writer
   void readersSeeOnlyWholeSourcesBesideTwoWritersAndAFailover() {
     List<Map<String, String>> sources =
         List.of(BEFORE, Map.of("a", "1"), Map.of("b", "2"), Map.of("a", "3", "b", "4", "c", "5"));

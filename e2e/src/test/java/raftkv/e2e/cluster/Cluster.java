@@ -52,7 +52,7 @@ public final class Cluster implements AutoCloseable {
     List<Integer> ports = Installation.freePorts(size);
     for (int id = 1; id <= size; id++) {
       List<Integer> peers = new ArrayList<>(ports);
-      int port = peers.remove(id - 1);
+      int port = peers.remove(/* index */ id - 1);
       created.add(new NodeProcess(id, port, directory.resolve("node" + id), peers, moreOptions));
     }
     nodes = List.copyOf(created);

@@ -126,7 +126,7 @@ final class AnswerNormalizer {
     List<LeaseStatus> own =
         leases.getLeasesList().stream()
             .filter(lease -> Name.kindOf(lease.getID()) != null)
-            .sorted(Comparator.comparing(LeaseStatus::getID))
+            .sorted(Comparator.comparingLong(LeaseStatus::getID))
             .toList();
     return leases.toBuilder().clearLeases().addAllLeases(own).build();
   }

@@ -41,7 +41,7 @@ final class AuthorIT extends ExamplesFixture {
     ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     try (KvClient busy =
         KvClient.connect(ClientConfig.of(List.of(endpoint)).withTimeout(Job.PATIENCE))) {
-      var unused = timer.scheduleAtFixedRate(() -> write(busy), 0, 10, TimeUnit.MILLISECONDS);
+      var _ = timer.scheduleAtFixedRate(() -> write(busy), 0, 10, TimeUnit.MILLISECONDS);
       Waiting.eventually("the writer has used its budget").until(() -> writes.get() > BUSY_WRITES);
       shell.run("kv-cli --endpoints " + endpoint + " sync prod/db/ --from prod.yaml --yes");
     } finally {

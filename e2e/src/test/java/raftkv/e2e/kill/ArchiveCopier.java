@@ -38,7 +38,7 @@ final class ArchiveCopier implements AutoCloseable {
   ArchiveCopier(Path archive, Path copy) throws IOException {
     this.archive = archive;
     this.copy = Files.createDirectory(copy);
-    var unused = thread.scheduleWithFixedDelay(this::copyOnce, 0, 1, TimeUnit.SECONDS);
+    var _ = thread.scheduleWithFixedDelay(this::copyOnce, 0, 1, TimeUnit.SECONDS);
   }
 
   private void copyOnce() {

@@ -164,7 +164,7 @@ class RetainedHeapIT {
     int count = 4_096;
     Heap before = idleHeap();
     Load least = send(Protocol.PIPELINE, new Transaction(List.of(), List.of("k")), count);
-    try (AutoCloseable unused = least.start(code -> {})) {
+    try (AutoCloseable _ = least.start(code -> {})) {
       Heap after = eventually("the reads").until(this::heap, heap -> heap.requests == count);
       compare("smallest reads", before, after, MemoryPlan.WAITING_REQUEST_BYTES);
     }
@@ -183,7 +183,7 @@ class RetainedHeapIT {
   private void check(String kind, Budget budget, long transportBytes, Load load) throws Exception {
     Heap before = idleHeap();
     AtomicInteger refused = new AtomicInteger();
-    try (AutoCloseable unused =
+    try (AutoCloseable _ =
         load.start(code -> refused.addAndGet(code == Status.Code.OK ? 0 : 1))) {
       eventually("a refusal of " + kind).until(() -> refused.get() > 0);
       Heap after = settledHeap(refused);

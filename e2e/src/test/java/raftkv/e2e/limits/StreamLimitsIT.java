@@ -151,7 +151,7 @@ class StreamLimitsIT {
 
     slow.listWithoutReading(DATA).join();
     for (int i = 0; i < 200; i++) {
-      var unused = slow.listWithoutReading(DATA);
+      var _ = slow.listWithoutReading(DATA);
     }
 
     List<Integer> sizes =

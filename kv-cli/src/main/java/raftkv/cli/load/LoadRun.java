@@ -198,7 +198,7 @@ public final class LoadRun {
               .status(endpoint, timeout)
               .whenComplete((status, failure) -> noteLeader(status, leader)));
     }
-    var unused =
+    var _ =
         CompletableFuture.allOf(questions.toArray(CompletableFuture[]::new))
             .whenComplete((all, failure) -> leader.complete(null));
     StatusResponse leads = leader.join();

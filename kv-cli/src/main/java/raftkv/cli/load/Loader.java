@@ -185,7 +185,7 @@ final class Loader {
       inFlight++;
       options = WriteOptions.DEFAULT.withWindowedId(id, identity.sessionStart(), window.ackSeq());
     }
-    var unused =
+    var _ =
         kv.put(entry.key(), entry.value(), options)
             .whenComplete((result, failure) -> ended(entry, line, id, result, failure));
   }

@@ -76,7 +76,7 @@ final class Source {
 
   /** Adds an entry, for a format in which the last one with a key wins. */
   void set(long line, String key, KvValue value) {
-    var unused = put(key, new Value(value, line, false));
+    var _ = put(key, new Value(value, line, false));
   }
 
   @Nullable KvValue get(String key) {

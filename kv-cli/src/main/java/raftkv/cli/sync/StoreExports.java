@@ -43,7 +43,7 @@ final class StoreExports {
   }
 
   void readConsul() {
-    var unused = reader.document(json -> readEntries(json, CONSUL, this::addConsul));
+    var _ = reader.document(json -> readEntries(json, CONSUL, this::addConsul));
   }
 
   void readEtcd() {

@@ -114,7 +114,7 @@ final class ScriptedMember extends ClusterServiceGrpc.ClusterServiceImplBase {
     ResponseHeader.Builder header = ResponseHeader.newBuilder().setClusterId(cluster);
     client.onNext(BackupResponse.newBuilder().setHeader(header).setIndex(at).build());
     client.onNext(BackupResponse.newBuilder().setData(ByteString.copyFrom(file.array())).build());
-    var unused =
+    var _ =
         backupEnd.thenRun(
             () -> {
               client.onNext(BackupResponse.newBuilder().setSha256(sha256(file.array())).build());

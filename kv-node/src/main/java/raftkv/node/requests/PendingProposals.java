@@ -56,6 +56,7 @@ final class PendingProposals {
   /**
    * Removes and returns the writes that are decided when an entry is committed at this position.
    */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
   List<Decided> takeDecided(LogPosition committed) {
     if (terms.isEmpty()) {
       return List.of();

@@ -99,7 +99,7 @@ public final class Inbox implements LogStore.Listener {
       loop.execute(task);
     } else {
       goesOn = false;
-      var unused = loop.schedule(task, 0);
+      var _ = loop.schedule(task, 0);
     }
   }
 

@@ -141,6 +141,7 @@ public final class CompletedRequest {
         : Optional.of(AnswerCodec.decodeStored(answer).succeeded());
   }
 
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   public boolean isSealed() {
     return answer == SEAL;
   }
@@ -158,16 +159,19 @@ public final class CompletedRequest {
   }
 
   /** Whether a duplicate gets the first answer. */
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   public boolean hasStoredAnswer() {
     return answer != null && answer != SEAL;
   }
 
   /** Whether the state did not allow the request. */
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   boolean isRejected() {
     return answer != null && answer != SEAL && AnswerCodec.isRejection(answer);
   }
 
   /** Whether the answer, or what is left of it, may reveal something of stored keys. */
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   boolean revealsEntries() {
     return answer == null || (answer != SEAL && AnswerCodec.decodeStored(answer).hasEntries());
   }

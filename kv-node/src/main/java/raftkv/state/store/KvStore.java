@@ -144,6 +144,7 @@ public final class KvStore {
     return previous;
   }
 
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   private @Nullable KvEntry place(KvEntry entry) {
     Leaf leaf = foundIn;
     if (leaf != null

@@ -129,6 +129,7 @@ final class ExpandedCheckpoint implements AutoCloseable {
     }
 
     @Override
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
     public List<ValueHandle> next() {
       found = new ArrayList<>();
       try {

@@ -34,7 +34,7 @@ public interface WriteThrottle {
       private static final long GAP_NANOS =
           1_000_000_000L * SnapshotSaver.STEP_BYTES / BYTES_PER_SECOND;
 
-      /** Owned by the loop. */
+      // Owned by the loop.
       private long nextNanos = loop.nowNanos();
 
       private long quietFromNanos = nextNanos;

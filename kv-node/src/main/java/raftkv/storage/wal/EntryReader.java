@@ -49,6 +49,7 @@ final class EntryReader implements LogSource {
     return read(span, maxBytes, false);
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
   private List<LogEntry> read(LogSpan span, int maxBytes, boolean isDirect) {
     EntryRun run = index.slice(span, maxBytes);
     if (run == null) {

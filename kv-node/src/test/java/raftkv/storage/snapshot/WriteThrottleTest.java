@@ -27,7 +27,7 @@ final class WriteThrottleTest {
     private record Due(long nanos, int number, Runnable task) {}
 
     private final PriorityQueue<Due> queue =
-        new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparing(Due::number));
+        new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparingInt(Due::number));
     private long now;
     private int number;
 

@@ -50,7 +50,7 @@ final class ProtoFields {
 
   /** Visits the elements of a repeated field of bytes or messages. */
   static void forEach(Extent encoded, int repeated, Consumer<Extent> visitor) {
-    ProtoFields unused =
+    ProtoFields _ =
         new ProtoFields(
             encoded,
             (value, field) -> {

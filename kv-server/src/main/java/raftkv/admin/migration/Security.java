@@ -149,7 +149,7 @@ record Security(EtcdConfig etcd, Network network, boolean hasAuthentication, Pla
   private void verify(TlsFiles files) {
     try {
       for (String host : network.hosts()) {
-        var unused = files.read(new NodeId(network.id()), host);
+        var _ = files.read(new NodeId(network.id()), host);
       }
     } catch (TlsFault fault) {
       plan.block(fault.sentence() + ".");

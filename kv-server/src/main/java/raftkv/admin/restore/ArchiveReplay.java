@@ -182,7 +182,7 @@ final class ArchiveReplay implements AutoCloseable {
       long[] stored = {-1};
       replay.applyNext(
           entry,
-          unused -> {
+          _ -> {
             stored[0] = stored[0] < 0 ? scratch.appendEntry(entry.encoded()) : stored[0];
             return stored[0];
           });

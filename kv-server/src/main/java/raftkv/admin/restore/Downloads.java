@@ -75,6 +75,7 @@ public final class Downloads implements AutoCloseable {
    * @param needsOne whether several clusters are an error
    * @param archiveOption an option that was given, and needs an archive; else null
    */
+  @SuppressWarnings("MixedMutabilityReturnType") // callers only read it
   public List<Input> resolveAll(
       String word, ArchiveOptions options, boolean needsOne, @Nullable String archiveOption) {
     if (!BucketUrl.isUrl(word)) {

@@ -252,7 +252,7 @@ final class HttpConnection extends ChannelDuplexHandler implements Dismissal.Pro
     if (discarding && !current.hasInputEnded()) {
       linger();
     } else if (!keepAlive) {
-      var unused = channel.close();
+      var _ = channel.close();
     }
   }
 
@@ -260,9 +260,9 @@ final class HttpConnection extends ChannelDuplexHandler implements Dismissal.Pro
   private void linger() {
     SslHandler tls = channel.pipeline().get(SslHandler.class);
     if (tls != null) {
-      var unused = tls.closeOutbound();
+      var _ = tls.closeOutbound();
     } else {
-      var unused =
+      var _ =
           channel instanceof DuplexChannel duplex ? duplex.shutdownOutput() : channel.close();
     }
   }
@@ -309,9 +309,9 @@ final class HttpConnection extends ChannelDuplexHandler implements Dismissal.Pro
   public void close(ChannelHandlerContext context, ChannelPromise closed) {
     keepAlive = false;
     if (exchange == null && !receiving) {
-      var unused = context.close(closed);
+      var _ = context.close(closed);
     } else {
-      var unused = channel.closeFuture().addListener(done -> closed.trySuccess());
+      var _ = channel.closeFuture().addListener(done -> closed.trySuccess());
     }
   }
 

@@ -59,7 +59,7 @@ public final class HttpServer {
     this.handler = handler;
     this.wallMillis = wallMillis;
     this.budget = budget;
-    var unused =
+    var _ =
         thread.scheduleWithFixedDelay(
             this::checkTimeouts, CHECK_SECONDS, CHECK_SECONDS, TimeUnit.SECONDS);
   }
@@ -76,7 +76,7 @@ public final class HttpServer {
     channel.pipeline().addLast(new RequestDecoder(limits, connection), connection);
     Dismissal.register(channel, connection);
     connections.put(channel, connection);
-    var unused = channel.closeFuture().addListener(closed -> connections.remove(channel));
+    var _ = channel.closeFuture().addListener(closed -> connections.remove(channel));
   }
 
   private void checkTimeouts() {

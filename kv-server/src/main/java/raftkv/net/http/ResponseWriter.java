@@ -68,7 +68,7 @@ final class ResponseWriter {
       return;
     }
     queuedBytes -= piece.readableBytes();
-    var unused = context.writeAndFlush(piece).addListener(this::written);
+    var _ = context.writeAndFlush(piece).addListener(this::written);
   }
 
   private void written(Future<?> result) {

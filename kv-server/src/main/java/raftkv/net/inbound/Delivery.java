@@ -53,7 +53,7 @@ final class Delivery extends ChannelOutboundHandlerAdapter {
       return;
     }
     unflushedBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
-    var unused = context.write(message, promise);
+    var _ = context.write(message, promise);
   }
 
   @Override
@@ -70,10 +70,10 @@ final class Delivery extends ChannelOutboundHandlerAdapter {
   @Override
   public void close(ChannelHandlerContext context, ChannelPromise promise) {
     if (awaitsClient) {
-      var unused = context.channel().closeFuture().addListener(closed -> promise.trySuccess());
+      var _ = context.channel().closeFuture().addListener(closed -> promise.trySuccess());
       halfClose(context);
     } else {
-      var unused = context.close(promise);
+      var _ = context.close(promise);
     }
   }
 
@@ -82,9 +82,9 @@ final class Delivery extends ChannelOutboundHandlerAdapter {
       isHalfClosed = true;
       ChannelFutureListener sendFin =
           written -> {
-            var unused = socket.shutdownOutput();
+            var _ = socket.shutdownOutput();
           };
-      var unused = context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sendFin);
+      var _ = context.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sendFin);
     }
   }
 }

@@ -65,7 +65,7 @@ public final class Dismissal {
   private static void checkLater(Channel connection, Predicate<Protocol> isBusy, long leftNanos) {
     Runnable check =
         () -> onThreadOf(connection, () -> check(connection, isBusy, leftNanos - CHECK_NANOS));
-    var unused = connection.eventLoop().schedule(check, CHECK_NANOS, TimeUnit.NANOSECONDS);
+    var _ = connection.eventLoop().schedule(check, CHECK_NANOS, TimeUnit.NANOSECONDS);
   }
 
   private static void check(Channel connection, Predicate<Protocol> isBusy, long leftNanos) {

@@ -58,7 +58,7 @@ public final class InboundControl {
   /** A handler for a new connection, to be placed after TLS and before gRPC. */
   public ChannelHandler newHandler() {
     return new ChannelInboundHandlerAdapter() {
-      /** gRPC has added its handler by the time the first bytes arrive. */
+      // gRPC has added its handler by the time the first bytes arrive.
       @Override
       public void channelRead(ChannelHandlerContext context, Object bytes) {
         ChannelHandlerContext http2 = context.pipeline().context(Http2ConnectionHandler.class);

@@ -58,6 +58,7 @@ public final class ThreadWorker implements Worker, AutoCloseable {
   /**
    * A method of its own, so that no variable keeps a finished task's data while the thread waits.
    */
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   private boolean runNext() {
     Runnable task = take();
     task.run();

@@ -156,7 +156,7 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     assertThat(restore("--until=9", "--end=8").expect(USAGE).err()).contains("is after --end 8");
   }
 
-  private enum Fault {
+  enum Fault {
     MISSING,
     TRUNCATED,
     FLIPPED

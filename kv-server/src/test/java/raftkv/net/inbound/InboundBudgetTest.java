@@ -22,7 +22,7 @@ class InboundBudgetTest {
   @AfterEach
   void close() {
     for (Call call : List.of(first, second)) {
-      var unused = call.thread.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+      var _ = call.thread.shutdownGracefully(0, 0, TimeUnit.SECONDS);
     }
   }
 
@@ -44,7 +44,7 @@ class InboundBudgetTest {
 
     second.run(
         () -> {
-          var unused = first.thread.submit(() -> budget.release(first)).syncUninterruptibly();
+          var _ = first.thread.submit(() -> budget.release(first)).syncUninterruptibly();
           budget.remove(second);
         });
 

@@ -65,7 +65,7 @@ final class MemoryConnection {
 
   int open(Http2Headers headers) {
     int id = client.connection().local().incrementAndGetNextStreamId();
-    var unused =
+    var _ =
         client.encoder().writeHeaders(context(), id, headers, 0, false, clientEnd.newPromise());
     exchange();
     return id;
@@ -73,7 +73,7 @@ final class MemoryConnection {
 
   /** Sends as much as flow control allows; later exchanges send the rest. */
   int send(int id, byte[] bytes) {
-    var unused =
+    var _ =
         client
             .encoder()
             .writeData(
@@ -83,7 +83,7 @@ final class MemoryConnection {
   }
 
   void end(int id) {
-    var unused =
+    var _ =
         client.resetStream(context(), id, Http2Error.CANCEL.code(), clientEnd.newPromise());
     exchange();
   }

@@ -223,6 +223,7 @@ public final class KvLock implements Lock {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // the identity is meant
   public boolean equals(@Nullable Object other) {
     return other instanceof KvLock lock && registry == lock.registry && name.equals(lock.name);
   }

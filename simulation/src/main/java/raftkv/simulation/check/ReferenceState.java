@@ -513,9 +513,9 @@ final class ReferenceState {
     Comparator<KvEntry> order =
         switch (query.order().by()) {
           case KEY -> Comparator.comparing(entry -> text(entry.key()));
-          case VERSION -> Comparator.comparing(KvEntry::version);
-          case CREATE_INDEX -> Comparator.comparing(KvEntry::createIndex);
-          case MOD_INDEX -> Comparator.comparing(KvEntry::modIndex);
+          case VERSION -> Comparator.comparingLong(KvEntry::version);
+          case CREATE_INDEX -> Comparator.comparingLong(KvEntry::createIndex);
+          case MOD_INDEX -> Comparator.comparingLong(KvEntry::modIndex);
           case VALUE -> Comparator.comparing(entry -> text(entry.value().bytes()));
         };
     kept.sort(query.order().descending() ? order.reversed() : order);

@@ -123,6 +123,7 @@ public final class CumulativePlot {
     add("<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\">%s</text>", x, y, anchor, words);
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation is not a dependency
   private void add(String format, Object... values) {
     body.append(String.format(Locale.ROOT, format, values)).append('\n');
   }

@@ -100,7 +100,7 @@ final class MemberCalls {
   }
 
   private void respond(SimTransport target, Runnable arrival) {
-    network.carry(target, caller.self(), unused -> arrival.run());
+    network.carry(target, caller.self(), _ -> arrival.run());
   }
 
   private static Outcome<Bytes> notReady(String why) {

@@ -260,7 +260,7 @@ final class SimTransport implements Transport {
   private void answer(SimTransport asker, Call call, Outcome<Written> reply) {
     loop.onOutwardCall();
     if (loop.isAlive()) {
-      network.carry(this, asker.self, unused -> call.end(reply));
+      network.carry(this, asker.self, _ -> call.end(reply));
     }
   }
 
@@ -287,7 +287,7 @@ final class SimTransport implements Transport {
                       network
                           .timeline()
                           .after(0, () -> network.tap().logPageSent(to, self, question, page));
-                      network.carry(target, self, unused -> fetch.end(page));
+                      network.carry(target, self, _ -> fetch.end(page));
                     }));
   }
 

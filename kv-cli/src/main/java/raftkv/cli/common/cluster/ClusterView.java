@@ -95,7 +95,7 @@ public record ClusterView(
         IntStream.range(0, cluster.endpoints().size())
             .mapToObj(i -> cluster.members(i, timeout).thenAccept(first::complete))
             .toArray(CompletableFuture<?>[]::new);
-    var unused =
+    var _ =
         CompletableFuture.allOf(requests).whenComplete((all, failure) -> first.complete(null));
     return first.join();
   }

@@ -31,7 +31,7 @@ final class HiddenInput implements AutoCloseable {
   }
 
   private static void restoreEcho() {
-    boolean unused = stty("echo");
+    var _ = stty("echo");
   }
 
   private static boolean stty(String setting) {

@@ -420,7 +420,7 @@ public final class RootCommand implements Callable<Integer> {
   public void preparePassword() {
     Clients.User user = access.user();
     if (user != null) {
-      var unused = clients.passwordOf(user, terminal);
+      var _ = clients.passwordOf(user, terminal);
     }
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status.Code;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -133,7 +134,7 @@ class CredentialsTest {
     assertThat(call("count", "--password-file", file(longest)).err()).contains("AUTH_FAILED");
     assertThat(call("count", "--password-file", file(longest + "x")).err()).contains("longer than");
     for (String encoding : new String[] {"UTF-16", "x-UTF-16LE-BOM"}) {
-      Path utf16 = Files.write(directory.resolve("utf16"), "secret\r\n".getBytes(encoding));
+      Path utf16 = Files.write(directory.resolve("utf16"), "secret\r\n".getBytes(Charset.forName(encoding)));
       assertThat(call("count", "--password-file", utf16.toString()).err()).contains("is UTF-16");
     }
     Call missing = call("count", "--password-file", directory.resolve("none").toString());
