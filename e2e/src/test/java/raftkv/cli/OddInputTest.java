@@ -234,11 +234,10 @@ class OddInputTest {
   static Stream<Arguments> cases() {
     return Stream.of(encodings(), commands(), entries(), invisibleCharacters())
         .flatMap(List::stream)
-        .flatMap(
-            row ->
-                Arrays.stream(Reader.values())
-                    .filter(row.concerns)
-                    .map(reader -> Arguments.of(reader, row)));
+        .flatMap(row ->
+            Arrays.stream(Reader.values())
+                .filter(row.concerns)
+                .map(reader -> Arguments.of(reader, row)));
   }
 
   @BeforeAll

@@ -128,14 +128,13 @@ class CacheIT {
     try (KvClient client = Cluster.connectTo(node)) {
       eventually(node + " has compacted " + lost)
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-          .until(
-              () -> {
-                if (isCompacted(client, lost)) {
-                  return true;
-                }
-                compact(node, request);
-                return false;
-              });
+          .until(() -> {
+            if (isCompacted(client, lost)) {
+              return true;
+            }
+            compact(node, request);
+            return false;
+          });
     }
   }
 

@@ -215,19 +215,18 @@ class ClusterHealthIT {
         .atMost(LIMIT)
         .pollInterval(Duration.ofMillis(700))
         .ignoreExceptionsInstanceOf(CompletionException.class)
-        .untilAsserted(
-            () -> {
-              for (NodeProcess node : cluster.without(stalled)) {
-                if (node.isRunning()) {
-                  scrapes.put(node.id(), assertShows(node, expected));
-                }
-              }
-              // Last, because its pages take two seconds.
-              if (stalled != null) {
-                Verdict own = new Verdict("unknown", expected.problems());
-                scrapes.put(stalled.id(), assertShows(stalled, own));
-              }
-            });
+        .untilAsserted(() -> {
+          for (NodeProcess node : cluster.without(stalled)) {
+            if (node.isRunning()) {
+              scrapes.put(node.id(), assertShows(node, expected));
+            }
+          }
+          // Last, because its pages take two seconds.
+          if (stalled != null) {
+            Verdict own = new Verdict("unknown", expected.problems());
+            scrapes.put(stalled.id(), assertShows(stalled, own));
+          }
+        });
     return scrapes;
   }
 

@@ -71,13 +71,12 @@ class ConnectionsIT {
   private static void awaitFull(Cluster cluster, NodeProcess node) {
     await(node + " has no connections left")
         .atMost(PATIENCE)
-        .until(
-            () -> {
-              StatusResponse status = cluster.status(node);
-              return status != null
-                  && status.getMaxClientConnections() > 0
-                  && status.getClientConnections() == status.getMaxClientConnections();
-            });
+        .until(() -> {
+          StatusResponse status = cluster.status(node);
+          return status != null
+              && status.getMaxClientConnections() > 0
+              && status.getClientConnections() == status.getMaxClientConnections();
+        });
   }
 
   /** On a busy machine an attempt can end before its refusal arrives. Then it is repeated. */

@@ -95,12 +95,11 @@ class CopyOnWriteDiskIT {
     assertThat(node.isRunning()).isTrue();
     assertThat(client.get("first").found()).isTrue();
     eventually("the status names the full disk")
-        .untilAsserted(
-            () -> {
-              StatusResponse status = cluster.status(node);
-              assertThat(status).isNotNull();
-              assertThat(status.getCondition()).isEqualTo("disk full");
-            });
+        .untilAsserted(() -> {
+          StatusResponse status = cluster.status(node);
+          assertThat(status).isNotNull();
+          assertThat(status.getCondition()).isEqualTo("disk full");
+        });
     node.awaitLine("No space left on device");
   }
 

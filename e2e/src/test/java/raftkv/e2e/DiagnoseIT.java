@@ -38,17 +38,10 @@ class DiagnoseIT {
         client.put("private-key", "v".repeat(1 << 20));
         await()
             .atMost(LIMIT)
-            .untilAsserted(
-                () ->
-                    assertThat(
-                            client
-                                .cluster()
-                                .diagnose(0, LIMIT)
-                                .join()
-                                .getTextsMap()
-                                .get("node.log"))
-                        .contains("starting kv-server", " ready: ", "slow requests: ")
-                        .doesNotContain("from an earlier run", "private-key"));
+            .untilAsserted(() ->
+                assertThat(client.cluster().diagnose(0, LIMIT).join().getTextsMap().get("node.log"))
+                    .contains("starting kv-server", " ready: ", "slow requests: ")
+                    .doesNotContain("from an earlier run", "private-key"));
       }
     }
   }

@@ -254,14 +254,13 @@ class DiskFaultsIT {
           .filter(line -> TELLING.matcher(line).find())
           .filter(line -> timeOf(line).isAfter(began))
           .limit(MOST_LINES)
-          .forEach(
-              line ->
-                  System.out.printf(
-                      Locale.ROOT,
-                      "  %+6d ms  %s %s%n",
-                      Duration.between(began, timeOf(line)).toMillis(),
-                      node,
-                      line.substring(line.indexOf(' '))));
+          .forEach(line ->
+              System.out.printf(
+                  Locale.ROOT,
+                  "  %+6d ms  %s %s%n",
+                  Duration.between(began, timeOf(line)).toMillis(),
+                  node,
+                  line.substring(line.indexOf(' '))));
     }
   }
 

@@ -93,12 +93,11 @@ class HealthIT {
   private void awaitHealth(NodeProcess node, int code, String words) {
     await(words)
         .atMost(LIMIT)
-        .untilAsserted(
-            () -> {
-              Program said = health(node);
-              assertThat(said.out() + said.err()).contains(words);
-              assertThat(said.exitCode()).isEqualTo(code);
-            });
+        .untilAsserted(() -> {
+          Program said = health(node);
+          assertThat(said.out() + said.err()).contains(words);
+          assertThat(said.exitCode()).isEqualTo(code);
+        });
   }
 
   private Program health(NodeProcess node) {

@@ -126,12 +126,11 @@ class LastWriteIT {
         client
             .async()
             .put("key" + writer, KvValue.of(value(writer, number)))
-            .thenRun(
-                () -> {
-                  acknowledged.set(writer, number);
-                  writes.incrementAndGet();
-                  keepWriting(client, writer);
-                });
+            .thenRun(() -> {
+              acknowledged.set(writer, number);
+              writes.incrementAndGet();
+              keepWriting(client, writer);
+            });
   }
 
   private void assertNothingIsLost(KvClient client) {

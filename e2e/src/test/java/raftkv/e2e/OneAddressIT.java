@@ -105,14 +105,12 @@ class OneAddressIT {
     eventually("the end of the load")
         .pollInSameThread()
         .pollInterval(PAUSE_BETWEEN_WRITES)
-        .until(
-            () -> {
-              PutResult put = client.put("k", "v");
-              assertThat(client.get("k").by().appliedIndex())
-                  .isGreaterThanOrEqualTo(put.modIndex());
-              written.add(put);
-              return !writes;
-            });
+        .until(() -> {
+          PutResult put = client.put("k", "v");
+          assertThat(client.get("k").by().appliedIndex()).isGreaterThanOrEqualTo(put.modIndex());
+          written.add(put);
+          return !writes;
+        });
   }
 
   /** Waits for a write through another node than this one, and returns that node's id. */

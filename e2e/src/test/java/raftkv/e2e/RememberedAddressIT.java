@@ -52,13 +52,12 @@ class RememberedAddressIT {
       try (KvClient client = KvClient.builder(config).connect()) {
         new BufferedReader(new InputStreamReader(System.in, UTF_8))
             .lines()
-            .forEach(
-                key -> {
-                  try (KvClient another = KvClient.connect(config)) {
-                    String cluster = put(client, key);
-                    System.out.println(cluster.equals(put(another, key)) ? cluster : FAILED);
-                  }
-                });
+            .forEach(key -> {
+              try (KvClient another = KvClient.connect(config)) {
+                String cluster = put(client, key);
+                System.out.println(cluster.equals(put(another, key)) ? cluster : FAILED);
+              }
+            });
       }
     }
 
@@ -125,10 +124,9 @@ class RememberedAddressIT {
         ClusterCalls calls = client.cluster();
         await("a refusal")
             .atMost(Waiting.PATIENCE)
-            .untilAsserted(
-                () ->
-                    assertThat(calls.health(0, Waiting.PATIENCE).join().toString())
-                        .contains("kv2.test no longer resolves"));
+            .untilAsserted(() ->
+                assertThat(calls.health(0, Waiting.PATIENCE).join().toString())
+                    .contains("kv2.test no longer resolves"));
 
         hosts("hosts1", RECORDS);
         await("a link")

@@ -70,16 +70,14 @@ class ScarceDescriptorsIT {
     assertThat(cluster.nodes()).allMatch(NodeProcess::isRunning);
     assertThat(client.get("first").found()).as("reads still work").isTrue();
     eventually("the status names the cause")
-        .untilAsserted(
-            () ->
-                assertThat(cluster.nodes())
-                    .anyMatch(node -> condition(node).equals("too many open files")));
+        .untilAsserted(() ->
+            assertThat(cluster.nodes())
+                .anyMatch(node -> condition(node).equals("too many open files")));
     eventually("the log names the cause")
-        .until(
-            () ->
-                cluster.nodes().stream()
-                    .flatMap(node -> node.log().stream())
-                    .anyMatch(line -> line.contains("too many open files")));
+        .until(() ->
+            cluster.nodes().stream()
+                .flatMap(node -> node.log().stream())
+                .anyMatch(line -> line.contains("too many open files")));
 
     cluster.nodes().forEach(node -> limitDescriptors(node, "1024"));
     eventually("service without a restart")

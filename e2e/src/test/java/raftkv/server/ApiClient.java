@@ -116,9 +116,8 @@ record ApiClient(Channel channel, Connector http, String token) {
   private static String expand(String json) {
     return BYTES
         .matcher(json.replace('\'', '"'))
-        .replaceAll(
-            text ->
-                Base64.getEncoder().encodeToString(text.group(1).getBytes(StandardCharsets.UTF_8)));
+        .replaceAll(text ->
+            Base64.getEncoder().encodeToString(text.group(1).getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Starts a call with its first request. */

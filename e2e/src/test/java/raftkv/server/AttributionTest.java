@@ -50,17 +50,16 @@ class AttributionTest {
     Awaitility.await()
         .pollDelay(Duration.ZERO)
         .atMost(Duration.ofSeconds(90))
-        .untilAsserted(
-            () -> {
-              String prefix = "p" + attempt++ + "/";
-              useAllApis(nodes.get(0), prefix + "one/");
-              useAllApis(nodes.get(1), prefix + "two/");
+        .untilAsserted(() -> {
+          String prefix = "p" + attempt++ + "/";
+          useAllApis(nodes.get(0), prefix + "one/");
+          useAllApis(nodes.get(1), prefix + "two/");
 
-              assertThat(rows(nodes.get(0), prefix))
-                  .containsExactlyInAnyOrder("write one/ 5 8", "read one/ 3 9", "watch one/ 1 1");
-              assertThat(rows(nodes.get(1), prefix))
-                  .containsExactlyInAnyOrder("write two/ 5 8", "read two/ 3 9", "watch two/ 1 1");
-            });
+          assertThat(rows(nodes.get(0), prefix))
+              .containsExactlyInAnyOrder("write one/ 5 8", "read one/ 3 9", "watch one/ 1 1");
+          assertThat(rows(nodes.get(1), prefix))
+              .containsExactlyInAnyOrder("write two/ 5 8", "read two/ 3 9", "watch two/ 1 1");
+        });
   }
 
   private static void useAllApis(ApiClient node, String folder) throws IOException {

@@ -164,13 +164,12 @@ class CallMetricsTest {
     await()
         .ignoreExceptions()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () -> {
-              if (metrics().contains("etcd_server_is_leader 1")) {
-                ReflectionClient.of(cluster, 1).call(transfer, "{\"target_id\":2}");
-              }
-              return metrics().containsAll(List.of("etcd_server_is_leader 0", "raftkv_serving 1"));
-            });
+        .until(() -> {
+          if (metrics().contains("etcd_server_is_leader 1")) {
+            ReflectionClient.of(cluster, 1).call(transfer, "{\"target_id\":2}");
+          }
+          return metrics().containsAll(List.of("etcd_server_is_leader 0", "raftkv_serving 1"));
+        });
 
     PutRequest put =
         PutRequest.newBuilder().setKey("a").setRouting(Routing.ROUTING_LEADER_ONLY).build();

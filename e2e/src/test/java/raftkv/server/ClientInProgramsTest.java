@@ -232,12 +232,10 @@ class ClientInProgramsTest {
     lock(client, "later").close();
 
     await()
-        .until(
-            () ->
-                Arrays.stream(observer.leases().list().join())
-                    .mapToObj(id -> observer.leases().info(id).thenApply(LeaseInfo::ttl))
-                    .noneMatch(
-                        found -> found.exceptionally(gone -> Duration.ZERO).join().equals(ttl)));
+        .until(() ->
+            Arrays.stream(observer.leases().list().join())
+                .mapToObj(id -> observer.leases().info(id).thenApply(LeaseInfo::ttl))
+                .noneMatch(found -> found.exceptionally(gone -> Duration.ZERO).join().equals(ttl)));
   }
 
   @Test

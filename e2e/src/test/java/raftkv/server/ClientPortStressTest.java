@@ -94,12 +94,11 @@ final class ClientPortStressTest {
   private List<String> leaksBeforeAPlantedOne() {
     UnpooledByteBufAllocator.DEFAULT.directBuffer(1).touch("planted");
     patiently()
-        .until(
-            () -> {
-              System.gc();
-              UnpooledByteBufAllocator.DEFAULT.directBuffer(1).release();
-              return leaks.stream().anyMatch(leak -> leak.contains("planted"));
-            });
+        .until(() -> {
+          System.gc();
+          UnpooledByteBufAllocator.DEFAULT.directBuffer(1).release();
+          return leaks.stream().anyMatch(leak -> leak.contains("planted"));
+        });
     return leaks.stream().filter(leak -> !leak.contains("planted")).toList();
   }
 
@@ -107,13 +106,12 @@ final class ClientPortStressTest {
     return CompletableFuture.allOf(
         IntStream.range(0, CLIENTS)
             .mapToObj(Random::new)
-            .map(
-                random ->
-                    CompletableFuture.runAsync(
-                        () ->
-                            IntStream.range(0, connections / CLIENTS)
-                                .forEach(i -> useAndDrop(port, random)),
-                        task -> new Thread(task).start()))
+            .map(random ->
+                CompletableFuture.runAsync(
+                    () ->
+                        IntStream.range(0, connections / CLIENTS)
+                            .forEach(i -> useAndDrop(port, random)),
+                    task -> new Thread(task).start()))
             .toArray(CompletableFuture<?>[]::new));
   }
 

@@ -84,10 +84,9 @@ final class ClientPortTest {
   }
 
   private void hasNoServiceForMembers(int node) {
-    assertThatThrownBy(
-            () ->
-                RaftPeerGrpc.newBlockingStub(cluster.channel(node))
-                    .probe(ProbeRequest.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            RaftPeerGrpc.newBlockingStub(cluster.channel(node))
+                .probe(ProbeRequest.getDefaultInstance()))
         .hasMessageStartingWith("UNIMPLEMENTED");
   }
 

@@ -145,10 +145,9 @@ class ClusterWithUsersTest {
   private static void awaitSuccess(ApiClient node, String method) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
-            () -> {
-              ((ManagedChannel) node.channel()).resetConnectBackoff();
-              assertThat(node.error(method, "{}")).isEmpty();
-            });
+        .untilAsserted(() -> {
+          ((ManagedChannel) node.channel()).resetConnectBackoff();
+          assertThat(node.error(method, "{}")).isEmpty();
+        });
   }
 }

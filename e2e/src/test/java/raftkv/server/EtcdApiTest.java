@@ -243,11 +243,10 @@ class EtcdApiTest {
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(20))
-        .untilAsserted(
-            () ->
-                assertThat(kv(1).range(prefix("job/").build()).getKvsList())
-                    .extracting(KeyValue::getKey)
-                    .containsExactly(held));
+        .untilAsserted(() ->
+            assertThat(kv(1).range(prefix("job/").build()).getKvsList())
+                .extracting(KeyValue::getKey)
+                .containsExactly(held));
   }
 
   @Test
@@ -288,10 +287,9 @@ class EtcdApiTest {
         assertThat(plain.status(StatusRequest.getDefaultInstance()).getLeader()).isZero();
         Awaitility.await()
             .atMost(Duration.ofSeconds(30))
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(() -> strict.status(StatusRequest.getDefaultInstance()))
-                        .hasMessage("UNAVAILABLE: etcdserver: server is starting"));
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> strict.status(StatusRequest.getDefaultInstance()))
+                    .hasMessage("UNAVAILABLE: etcdserver: server is starting"));
       } finally {
         channel.shutdownNow();
       }

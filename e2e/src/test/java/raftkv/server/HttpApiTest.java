@@ -293,12 +293,11 @@ class HttpApiTest {
     waiter.close();
 
     // The error differs if the deadline passes before the call has joined the queue.
-    await(
-        () -> {
-          Response late = http.post("/v3/lock/lock", lock.formatted(13), "Grpc-Timeout: 200m");
-          assertThat(late.status()).isIn(503, 504);
-          return late.status() == 504;
-        });
+    await(() -> {
+      Response late = http.post("/v3/lock/lock", lock.formatted(13), "Grpc-Timeout: 200m");
+      assertThat(late.status()).isIn(503, 504);
+      return late.status() == 504;
+    });
     await(() -> lockKeys() == 1);
     for (int lease = 11; lease <= 13; lease++) {
       http.post("/v3/lease/revoke", "{\"ID\":" + lease + "}");

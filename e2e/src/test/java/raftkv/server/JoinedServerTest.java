@@ -84,11 +84,10 @@ final class JoinedServerTest {
     ReflectionClient other = ReflectionClient.of(cluster, 2);
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
-            () ->
-                assertThat(other.call("kv.v1.ClusterService/Health", "{}"))
-                    .contains("HEALTH_STATE_HEALTHY", "founder_cannot_rejoin")
-                    .contains("--join-required 127.0.0.1:" + cluster.port(2)));
+        .untilAsserted(() ->
+            assertThat(other.call("kv.v1.ClusterService/Health", "{}"))
+                .contains("HEALTH_STATE_HEALTHY", "founder_cannot_rejoin")
+                .contains("--join-required 127.0.0.1:" + cluster.port(2)));
   }
 
   @Test

@@ -108,10 +108,9 @@ final class MemberAddressesTest {
   private void awaitUrls(int members, int... nodes) {
     List<String> expected =
         IntStream.rangeClosed(1, members)
-            .mapToObj(
-                id ->
-                    "http://%s http://%s"
-                        .formatted(address(id), id == 3 ? address(id) : forClients.get(id - 1)))
+            .mapToObj(id ->
+                "http://%s http://%s"
+                    .formatted(address(id), id == 3 ? address(id) : forClients.get(id - 1)))
             .toList();
     for (int node : nodes) {
       patiently()

@@ -77,11 +77,10 @@ final class NodeWithUsers implements AutoCloseable {
   static void awaitServing(ApiClient client) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () -> {
-              ((ManagedChannel) client.channel()).resetConnectBackoff();
-              return client.error("Cluster/MemberList", "{'linearizable':true}").isEmpty();
-            });
+        .until(() -> {
+          ((ManagedChannel) client.channel()).resetConnectBackoff();
+          return client.error("Cluster/MemberList", "{'linearizable':true}").isEmpty();
+        });
   }
 
   ApiClient withoutCertificate() {

@@ -55,21 +55,19 @@ final class ReplicaServerTest {
         .doesNotContain("raftkv_configuration_index 0");
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
-            () ->
-                assertThat(voter.page("/"))
-                    .contains(">replica</td>", "<b>None</b>", "quorum is 1 of 1"));
+        .untilAsserted(() ->
+            assertThat(voter.page("/"))
+                .contains(">replica</td>", "<b>None</b>", "quorum is 1 of 1"));
 
     ReflectionClient.of(cluster, 1).call("kv.v1.ClusterService/RemoveMember", "{\"nodeId\":2}");
 
     // The health monitor drops the member at its next poll.
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
-        .untilAsserted(
-            () ->
-                assertThat(voter.page("/metrics"))
-                    .contains("member=\"1\"")
-                    .doesNotContain("member=\"2\""));
+        .untilAsserted(() ->
+            assertThat(voter.page("/metrics"))
+                .contains("member=\"1\"")
+                .doesNotContain("member=\"2\""));
     replica.awaitMetric("raftkv_role{role=\"suspended\"} 1");
   }
 

@@ -263,10 +263,9 @@ class ServedClusterTest {
     try {
       for (String service : List.of("", "kv.v1.KvService", "live")) {
         HealthCheckRequest request = HealthCheckRequest.newBuilder().setService(service).build();
-        eventually(
-            () ->
-                HealthGrpc.newBlockingStub(channel).check(request).getStatus()
-                    == ServingStatus.SERVING);
+        eventually(() ->
+            HealthGrpc.newBlockingStub(channel).check(request).getStatus()
+                == ServingStatus.SERVING);
       }
     } finally {
       channel.shutdownNow();

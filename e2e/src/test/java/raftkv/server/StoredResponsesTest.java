@@ -116,11 +116,10 @@ class StoredResponsesTest {
     RequestId given = new RequestId("given", 1);
 
     RequestId own =
-        firstRequestOf(
-            brief -> {
-              brief.put("small", "v");
-              brief.delete("given", WriteOptions.DEFAULT.withWindowedId(given, null, 0));
-            });
+        firstRequestOf(brief -> {
+          brief.put("small", "v");
+          brief.delete("given", WriteOptions.DEFAULT.withWindowedId(given, null, 0));
+        });
 
     assertThat(client.fateOf(own).fate()).isEqualTo(FateResult.Fate.APPLIED);
     assertThat(client.fateOf(given).fate()).isEqualTo(FateResult.Fate.APPLIED);

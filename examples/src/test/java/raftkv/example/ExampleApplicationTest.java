@@ -60,11 +60,10 @@ class ExampleApplicationTest {
   private static void awaitOutput(String expected) {
     await()
         .atMost(LIMIT)
-        .untilAsserted(
-            () -> {
-              KvEntry entry = KV.client().get(GreetingJob.OUTPUT).entry();
-              assertThat(entry).isNotNull();
-              assertThat(entry.value().toText()).isEqualTo(expected);
-            });
+        .untilAsserted(() -> {
+          KvEntry entry = KV.client().get(GreetingJob.OUTPUT).entry();
+          assertThat(entry).isNotNull();
+          assertThat(entry.value().toText()).isEqualTo(expected);
+        });
   }
 }

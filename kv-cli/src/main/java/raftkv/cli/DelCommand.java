@@ -95,12 +95,11 @@ final class DelCommand implements Subcommand {
     OptionalLong condition = ifIndex == null ? OptionalLong.empty() : OptionalLong.of(ifIndex);
     BulkRequests deletes = new BulkRequests(BulkRequests.LARGE_RESPONSES);
     for (String key : keys) {
-      deletes.send(
-          () -> {
-            CompletableFuture<DeleteResult> delete =
-                shared.client().async().deleteOmittingEntry(key, condition, options);
-            return () -> end(shared, printer, key, delete);
-          });
+      deletes.send(() -> {
+        CompletableFuture<DeleteResult> delete =
+            shared.client().async().deleteOmittingEntry(key, condition, options);
+        return () -> end(shared, printer, key, delete);
+      });
     }
     return deletes.end(printer);
   }

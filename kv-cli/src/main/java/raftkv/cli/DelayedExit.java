@@ -11,11 +11,10 @@ final class DelayedExit implements AutoCloseable {
   private final CompletableFuture<Void> requested = new CompletableFuture<>();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
   private final AtExit atExit =
-      new AtExit(
-          () -> {
-            requested.complete(null);
-            closed.join();
-          });
+      new AtExit(() -> {
+        requested.complete(null);
+        closed.join();
+      });
 
   /** Completes when the process is told to end. */
   CompletableFuture<Void> requested() {

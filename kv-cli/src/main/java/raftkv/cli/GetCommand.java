@@ -46,11 +46,10 @@ final class GetCommand implements Subcommand {
     }
     BulkRequests gets = new BulkRequests(BulkRequests.LARGE_RESPONSES);
     for (String key : keys) {
-      gets.send(
-          () -> {
-            CompletableFuture<GetResult> get = shared.client().async().get(key, flags.mode());
-            return () -> print(shared, key, get);
-          });
+      gets.send(() -> {
+        CompletableFuture<GetResult> get = shared.client().async().get(key, flags.mode());
+        return () -> print(shared, key, get);
+      });
     }
     return gets.end(shared.printer());
   }

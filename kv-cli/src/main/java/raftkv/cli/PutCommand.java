@@ -190,18 +190,16 @@ final class PutCommand implements Subcommand {
     AtExit interrupt = new AtExit(undo::print);
     int code;
     try {
-      values.forEach(
-          (key, value) ->
-              writes.send(
-                  () -> {
-                    var put = send(shared, key, value, options, undo);
-                    return () -> {
-                      int ended = end(shared, key, () -> Futures.on(put));
-                      stored.addAndGet(ended == ExitCode.DONE ? 1 : 0);
-                      unknown.addAndGet(ended == ExitCode.UNKNOWN ? 1 : 0);
-                      return ended;
-                    };
-                  }));
+      values.forEach((key, value) ->
+          writes.send(() -> {
+            var put = send(shared, key, value, options, undo);
+            return () -> {
+              int ended = end(shared, key, () -> Futures.on(put));
+              stored.addAndGet(ended == ExitCode.DONE ? 1 : 0);
+              unknown.addAndGet(ended == ExitCode.UNKNOWN ? 1 : 0);
+              return ended;
+            };
+          }));
       code = writes.end(printer);
     } finally {
       interrupt.forget();
@@ -222,11 +220,10 @@ final class PutCommand implements Subcommand {
         .client()
         .async()
         .put(key, value, lifetime(), options)
-        .thenApply(
-            result -> {
-              undo.storedAfter(result.modIndex() - 1);
-              return result;
-            });
+        .thenApply(result -> {
+          undo.storedAfter(result.modIndex() - 1);
+          return result;
+        });
   }
 
   /** Waits for a put, reports its result and returns the exit code. */

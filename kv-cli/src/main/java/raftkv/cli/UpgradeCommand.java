@@ -120,9 +120,8 @@ final class UpgradeCommand implements Subcommand {
     HealthResponse health = Futures.orNull(cluster.health(best, timeout));
     return health != null
         && health.getMembersList().stream()
-            .anyMatch(
-                member ->
-                    member.getIsLeader() && member.getVersion().equals(follower.getVersion()));
+            .anyMatch(member ->
+                member.getIsLeader() && member.getVersion().equals(follower.getVersion()));
   }
 
   private static int print(RootCommand shared, ClusterView view, String held) {

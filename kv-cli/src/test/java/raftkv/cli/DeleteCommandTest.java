@@ -117,9 +117,8 @@ class DeleteCommandTest {
 
     assertThat(fixture.call("del", "k", "--if-index", "99"))
         .satisfies(call -> assertThat(call.code()).isEqualTo(1))
-        .satisfies(
-            call ->
-                assertThat(call.err()).endsWith("condition not met: the key has mod index 1\n"));
+        .satisfies(call ->
+            assertThat(call.err()).endsWith("condition not met: the key has mod index 1\n"));
     assertThat(fixture.call("del", "k", "--if-index", "1").out()).contains("k deleted at index");
     Call again = fixture.call("del", "k");
     assertThat(again.code()).isEqualTo(1);

@@ -87,11 +87,10 @@ class GuardedCommandTest {
     AtomicInteger polls = new AtomicInteger();
     await()
         .pollInterval(Duration.ofMillis(100))
-        .until(
-            () -> {
-              polls.incrementAndGet();
-              return ProcessHandle.of(pid).isEmpty();
-            });
+        .until(() -> {
+          polls.incrementAndGet();
+          return ProcessHandle.of(pid).isEmpty();
+        });
     assertThat(polls).hasValueLessThanOrEqualTo(60);
     assertThat(call.join().code()).isEqualTo(ExitCode.UNKNOWN);
     assertThat(call.join().err())

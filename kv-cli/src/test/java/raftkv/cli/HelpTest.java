@@ -61,16 +61,15 @@ class HelpTest {
   @Test
   void everyExampleIsAValidCommand() {
     try (CallFixture fixture = new CallFixture()) {
-      CommandHelp.EXAMPLES.forEach(
-          (name, examples) -> {
-            for (String example : examples) {
-              String line = name + " -hv " + example.replaceFirst(" [<>] .*", "");
-              Call call = fixture.call(new ShellLine(Word.all(line)).arguments());
+      CommandHelp.EXAMPLES.forEach((name, examples) -> {
+        for (String example : examples) {
+          String line = name + " -hv " + example.replaceFirst(" [<>] .*", "");
+          Call call = fixture.call(new ShellLine(Word.all(line)).arguments());
 
-              assertThat(call.err()).as(line).isEmpty();
-              assertThat(call.out()).contains("\n  kv-cli " + name + " " + example + "\n");
-            }
-          });
+          assertThat(call.err()).as(line).isEmpty();
+          assertThat(call.out()).contains("\n  kv-cli " + name + " " + example + "\n");
+        }
+      });
     }
   }
 

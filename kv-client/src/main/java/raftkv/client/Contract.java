@@ -89,12 +89,11 @@ final class Contract {
       end(onClosed);
       return;
     }
-    loop.executeIfOpen(
-        () -> {
-          if (open.contains(onClosed)) {
-            begin.run();
-          }
-        });
+    loop.executeIfOpen(() -> {
+      if (open.contains(onClosed)) {
+        begin.run();
+      }
+    });
   }
 
   boolean isClosed() {

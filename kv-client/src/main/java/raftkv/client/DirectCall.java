@@ -86,9 +86,8 @@ final class DirectCall<A> {
     var unused =
         sender
             .send(token, Math.max(1, result.deadlineNanos() - engine.loop().nowNanos()))
-            .whenComplete(
-                (response, failure) ->
-                    engine.loop().executeIfOpen(() -> onEnd(token, response, failure)));
+            .whenComplete((response, failure) ->
+                engine.loop().executeIfOpen(() -> onEnd(token, response, failure)));
   }
 
   private void onEnd(Token sent, @Nullable A response, @Nullable Throwable failure) {

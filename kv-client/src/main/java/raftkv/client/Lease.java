@@ -79,11 +79,10 @@ public final class Lease implements AutoCloseable {
     var unused =
         grant
             .thenAccept(granted -> new Lease(engine, granted, sent).handTo(opened))
-            .exceptionally(
-                failure -> {
-                  opened.completeExceptionally(failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              opened.completeExceptionally(failure);
+              return null;
+            });
     return opened;
   }
 

@@ -61,16 +61,15 @@ final class LineStore implements WaitingLine.Store {
   public void read(Place own, Consumer<View> result) {
     var unused =
         submit(engine, neighbors(own))
-            .whenComplete(
-                (response, failure) -> {
-                  if (response != null) {
-                    result.accept(onRead(own, response));
-                  } else if (!(failure instanceof KvException why && why.isTransient())) {
-                    failed.accept(failure);
-                  } else if (!lease.hasEnded()) {
-                    engine.loop().schedule(() -> read(own, result), RETRY_NANOS);
-                  }
-                });
+            .whenComplete((response, failure) -> {
+              if (response != null) {
+                result.accept(onRead(own, response));
+              } else if (!(failure instanceof KvException why && why.isTransient())) {
+                failed.accept(failure);
+              } else if (!lease.hasEnded()) {
+                engine.loop().schedule(() -> read(own, result), RETRY_NANOS);
+              }
+            });
   }
 
   /** Reads the client's key, its predecessor and the holder. */

@@ -85,14 +85,13 @@ final class LockAttempt<T> {
     }
     var unused =
         Lease.open(engine, options.ttl())
-            .whenComplete(
-                (opened, failure) -> {
-                  if (opened == null) {
-                    fail(failure);
-                  } else {
-                    enter(opened);
-                  }
-                });
+            .whenComplete((opened, failure) -> {
+              if (opened == null) {
+                fail(failure);
+              } else {
+                enter(opened);
+              }
+            });
   }
 
   /** The timeout starts when the attempt has to wait, so a free lock needs no patience. */
@@ -148,16 +147,15 @@ final class LockAttempt<T> {
     String key = LineStore.prefix(name) + Long.toHexString(lease.id());
     var unusedPut =
         kv.put(key, value, new Lifetime.OfLease(lease.id()), WriteOptions.DEFAULT)
-            .whenComplete(
-                (put, failure) -> {
-                  if (put == null) {
-                    turn.completeExceptionally(failure);
-                  } else {
-                    turn.joinedWith(put);
-                    Place place = new Place(name, key, put.createIndex(), lease);
-                    engine.loop().executeIfOpen(new InLine(place)::start);
-                  }
-                });
+            .whenComplete((put, failure) -> {
+              if (put == null) {
+                turn.completeExceptionally(failure);
+              } else {
+                turn.joinedWith(put);
+                Place place = new Place(name, key, put.createIndex(), lease);
+                engine.loop().executeIfOpen(new InLine(place)::start);
+              }
+            });
   }
 
   private void onLeaseEnd(Lease.End end) {

@@ -177,13 +177,12 @@ final class LoginRound {
     private void end(Runnable reaction) {
       engine
           .loop()
-          .executeIfOpen(
-              () -> {
-                if (inFlight == this) {
-                  inFlight = null;
-                  reaction.run();
-                }
-              });
+          .executeIfOpen(() -> {
+            if (inFlight == this) {
+              inFlight = null;
+              reaction.run();
+            }
+          });
     }
   }
 }

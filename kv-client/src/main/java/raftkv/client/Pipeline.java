@@ -108,11 +108,10 @@ final class Pipeline {
     deadlines.fireBy(request.deadlineNanos());
     if (!flushPlanned) {
       flushPlanned = true;
-      loop.executeIfOpen(
-          () -> {
-            flushPlanned = false;
-            flush();
-          });
+      loop.executeIfOpen(() -> {
+        flushPlanned = false;
+        flush();
+      });
     }
   }
 
@@ -208,14 +207,13 @@ final class Pipeline {
   }
 
   private long failOverdue(long now) {
-    waiting.removeIf(
-        request -> {
-          boolean overdue = now - request.deadlineNanos() >= 0;
-          if (overdue) {
-            request.callback().onFailure(ErrorReader.notSent(Status.DEADLINE_EXCEEDED));
-          }
-          return overdue;
-        });
+    waiting.removeIf(request -> {
+      boolean overdue = now - request.deadlineNanos() >= 0;
+      if (overdue) {
+        request.callback().onFailure(ErrorReader.notSent(Status.DEADLINE_EXCEEDED));
+      }
+      return overdue;
+    });
     long pause = SharedTimer.NEVER;
     for (QueuedCall<?, ?> request : waiting) {
       pause = Math.min(pause, request.deadlineNanos() - now);

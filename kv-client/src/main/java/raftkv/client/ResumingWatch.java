@@ -351,26 +351,24 @@ final class ResumingWatch implements Endpoint.Movable {
       // Never directly: a message may come while another one is being delivered.
       engine
           .loop()
-          .executeIfOpen(
-              () -> {
-                if (stream == this) {
-                  asked = false;
-                  engine.learn(endpoint, node, message.getHeader());
-                  take(message);
-                }
-              });
+          .executeIfOpen(() -> {
+            if (stream == this) {
+              asked = false;
+              engine.learn(endpoint, node, message.getHeader());
+              take(message);
+            }
+          });
     }
 
     @Override
     public void onClose(Status status, Metadata trailers) {
       engine
           .loop()
-          .executeIfOpen(
-              () -> {
-                if (stream == this) {
-                  onError(node.errorOf(status, trailers, tracer));
-                }
-              });
+          .executeIfOpen(() -> {
+            if (stream == this) {
+              onError(node.errorOf(status, trailers, tracer));
+            }
+          });
     }
   }
 }

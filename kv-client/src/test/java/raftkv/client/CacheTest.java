@@ -108,11 +108,10 @@ class CacheTest {
   private static void awaitCollection(WeakReference<KvCache> cache) {
     await()
         .atMost(Duration.ofNanos(ResumingWatch.SILENCE_NANOS).minusSeconds(1))
-        .until(
-            () -> {
-              System.gc();
-              return cache.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return cache.refersTo(null);
+        });
   }
 
   @Test
@@ -398,11 +397,10 @@ class CacheTest {
     KvCache cache = listenedCache(NEVER);
     Thread waiter = Thread.currentThread();
     CompletableFuture<Void> closing =
-        CompletableFuture.runAsync(
-            () -> {
-              await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
-              cache.close();
-            });
+        CompletableFuture.runAsync(() -> {
+          await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
+          cache.close();
+        });
 
     assertThatThrownBy(() -> cache.awaitIndex(99, NEVER)).hasMessageContaining("was closed");
 

@@ -187,24 +187,19 @@ class OneAddressTest {
     var full = Refusal.of(Code.RESOURCE_EXHAUSTED, "TOO_MANY_STREAMS").exception();
 
     await()
-        .until(
-            () -> {
-              cluster.node(1).watches().stream()
-                  .skip(1)
-                  .filter(FakeWatch::isOpen)
-                  .forEach(watch -> watch.end(full));
-              return !watchesElsewhere().isEmpty();
-            });
+        .until(() -> {
+          cluster.node(1).watches().stream()
+              .skip(1)
+              .filter(FakeWatch::isOpen)
+              .forEach(watch -> watch.end(full));
+          return !watchesElsewhere().isEmpty();
+        });
 
     await().until(() -> cluster.node(1).watches().stream().noneMatch(FakeWatch::isOpen));
     await()
-        .until(
-            () ->
-                nodes.stream()
-                        .flatMap(it -> it.watches().stream())
-                        .filter(FakeWatch::isOpen)
-                        .count()
-                    == 2);
+        .until(() ->
+            nodes.stream().flatMap(it -> it.watches().stream()).filter(FakeWatch::isOpen).count()
+                == 2);
   }
 
   @ParameterizedTest

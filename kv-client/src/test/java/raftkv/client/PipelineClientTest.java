@@ -109,11 +109,10 @@ class PipelineClientTest {
     node(1).stop();
     // A refused request shows that the client has noticed the end of the connection.
     await()
-        .until(
-            () ->
-                failureOf(lonely.async().get("a", ReadMode.LINEARIZABLE))
-                    .reason()
-                    .equals("NOT_CONNECTED"));
+        .until(() ->
+            failureOf(lonely.async().get("a", ReadMode.LINEARIZABLE))
+                .reason()
+                .equals("NOT_CONNECTED"));
 
     CompletableFuture<PutResult> refused = lonely.async().put("k", KvValue.of("v"));
 

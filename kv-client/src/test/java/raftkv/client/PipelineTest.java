@@ -92,17 +92,16 @@ class PipelineTest {
         };
     GetRequest message = get.encode().apply(SessionFields.NONE);
     long deadlineNanos = loop.nowNanos() + timeoutNanos;
-    loop.execute(
-        () ->
-            pipeline.call(
-                new Pipeline.QueuedCall<>(
-                    get,
-                    Objects.requireNonNull(get.form()),
-                    message,
-                    message.getSerializedSize(),
-                    Token.NONE,
-                    deadlineNanos,
-                    callback)));
+    loop.execute(() ->
+        pipeline.call(
+            new Pipeline.QueuedCall<>(
+                get,
+                Objects.requireNonNull(get.form()),
+                message,
+                message.getSerializedSize(),
+                Token.NONE,
+                deadlineNanos,
+                callback)));
     return failure;
   }
 }

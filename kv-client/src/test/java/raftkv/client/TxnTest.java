@@ -97,11 +97,10 @@ class TxnTest {
   @Test
   void putUnderALeaseThatHasEndedIsRefusedForGood() {
     KvException failure =
-        fixture.failureOf(
-            () ->
-                fixture
-                    .client()
-                    .put("k", KvValue.of("v"), new Lifetime.OfLease(7), WriteOptions.DEFAULT));
+        fixture.failureOf(() ->
+            fixture
+                .client()
+                .put("k", KvValue.of("v"), new Lifetime.OfLease(7), WriteOptions.DEFAULT));
 
     assertThat(failure.reason()).isEqualTo(KvException.LEASE_NOT_FOUND);
     assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
@@ -159,10 +158,8 @@ class TxnTest {
 
   @Test
   void conditionOnTheValueNeedsOne() {
-    assertThatThrownBy(
-            () ->
-                Compare.number(
-                    KeyRange.key("k"), Compare.Property.VALUE, Compare.Relation.EQUAL, 1))
+    assertThatThrownBy(() ->
+            Compare.number(KeyRange.key("k"), Compare.Property.VALUE, Compare.Relation.EQUAL, 1))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

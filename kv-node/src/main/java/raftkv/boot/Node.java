@@ -126,11 +126,10 @@ public final class Node {
       return;
     }
     host.worker(Job.FILE)
-        .execute(
-            () -> {
-              ForkMarker.write(platform.directory().disk(), failure.sentence(), platform::warn);
-              platform.fail(failure);
-            });
+        .execute(() -> {
+          ForkMarker.write(platform.directory().disk(), failure.sentence(), platform::warn);
+          platform.fail(failure);
+        });
   }
 
   private static SegmentedWal startLog(

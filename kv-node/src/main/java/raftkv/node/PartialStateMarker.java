@@ -71,12 +71,11 @@ final class PartialStateMarker {
       context.raft.writeCommitIndex();
     } else if (isSet && ticket > 0 && persistedTicket >= ticket) {
       isSet = false;
-      store.clearPartial(
-          failure -> {
-            if (failure != null) {
-              inbox.failed(failure);
-            }
-          });
+      store.clearPartial(failure -> {
+        if (failure != null) {
+          inbox.failed(failure);
+        }
+      });
     }
   }
 

@@ -190,12 +190,11 @@ public final class RaftRuntime {
   }
 
   private void beforeNextTurn(Runnable task) {
-    loop.execute(
-        () -> {
-          context.tick(loop.nowNanos());
-          task.run();
-          inbox.wake();
-        });
+    loop.execute(() -> {
+      context.tick(loop.nowNanos());
+      task.run();
+      inbox.wake();
+    });
   }
 
   /**

@@ -159,15 +159,14 @@ public final class KvService {
       Responder<A> responder,
       Function<KvAnswer, A> response) {
     Exchange<A> exchange = exchange(responder);
-    exchange.run(
-        () ->
-            start(
-                command,
-                routing,
-                acknowledge,
-                deadlineNanos,
-                exchange,
-                result -> Draft.of(response.apply(result))));
+    exchange.run(() ->
+        start(
+            command,
+            routing,
+            acknowledge,
+            deadlineNanos,
+            exchange,
+            result -> Draft.of(response.apply(result))));
   }
 
   /**
@@ -180,15 +179,14 @@ public final class KvService {
       Responder<A> responder,
       Function<Txn.Done, Draft<A>> response) {
     Exchange<A> exchange = exchange(responder);
-    exchange.run(
-        () ->
-            start(
-                new Txn(null, branches, ticketFor(branches)),
-                WriteRequest.Routing.ANY,
-                Acknowledge.APPLIED_HERE,
-                deadlineNanos,
-                exchange,
-                result -> response.apply((Txn.Done) result)));
+    exchange.run(() ->
+        start(
+            new Txn(null, branches, ticketFor(branches)),
+            WriteRequest.Routing.ANY,
+            Acknowledge.APPLIED_HERE,
+            deadlineNanos,
+            exchange,
+            result -> response.apply((Txn.Done) result)));
   }
 
   /** The node's id sets a ticket apart from those of its peers, and the clock from earlier runs. */

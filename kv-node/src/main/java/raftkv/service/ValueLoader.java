@@ -118,11 +118,10 @@ public final class ValueLoader {
 
   private void verify(Load load) {
     LoadedValues values = new LoadedValues(0);
-    readWorker.execute(
-        () -> {
-          values.load(load.entries);
-          loop.execute(() -> onVerified(load, values));
-        });
+    readWorker.execute(() -> {
+      values.load(load.entries);
+      loop.execute(() -> onVerified(load, values));
+    });
   }
 
   private void onVerified(Load load, LoadedValues values) {
@@ -160,11 +159,10 @@ public final class ValueLoader {
     count(load, 1);
     if (!startIsDue) {
       startIsDue = true;
-      loop.execute(
-          () -> {
-            startIsDue = false;
-            startTrips();
-          });
+      loop.execute(() -> {
+        startIsDue = false;
+        startTrips();
+      });
     }
   }
 

@@ -46,21 +46,20 @@ final class WorkerScan<H, A> {
   }
 
   void start(Outcome<Long> readable) {
-    onLoop(
-        () -> {
-          Refusal refusal = readable.refusal();
-          if (refusal != null) {
-            read.exchange().refuse(refusal);
-            return false;
-          }
-          if (!read.isPermitted()) {
-            return false;
-          }
-          ReadView view = read.machine().captureView();
-          scanned = view;
-          H header = read.header().get();
-          return continueOnWorker(() -> scan(view, header));
-        });
+    onLoop(() -> {
+      Refusal refusal = readable.refusal();
+      if (refusal != null) {
+        read.exchange().refuse(refusal);
+        return false;
+      }
+      if (!read.isPermitted()) {
+        return false;
+      }
+      ReadView view = read.machine().captureView();
+      scanned = view;
+      H header = read.header().get();
+      return continueOnWorker(() -> scan(view, header));
+    });
   }
 
   private LoopStep scan(ReadView view, H header) throws Rejection {
@@ -105,13 +104,12 @@ final class WorkerScan<H, A> {
   }
 
   private boolean continueOnWorker(WorkerStep step) {
-    execute(
-        () -> {
-          long start = scheduler.loop.nowNanos();
-          LoopStep next = contain(step);
-          long nanos = scheduler.loop.nowNanos() - start;
-          scheduler.loop.execute(() -> afterWorker(nanos, next));
-        });
+    execute(() -> {
+      long start = scheduler.loop.nowNanos();
+      LoopStep next = contain(step);
+      long nanos = scheduler.loop.nowNanos() - start;
+      scheduler.loop.execute(() -> afterWorker(nanos, next));
+    });
     return true;
   }
 
@@ -146,17 +144,16 @@ final class WorkerScan<H, A> {
 
   private void onLoop(LoopStep step) {
     read.exchange()
-        .run(
-            () -> {
-              boolean holding = false;
-              try {
-                holding = step.run();
-              } finally {
-                if (!holding) {
-                  finish();
-                }
-              }
-            });
+        .run(() -> {
+          boolean holding = false;
+          try {
+            holding = step.run();
+          } finally {
+            if (!holding) {
+              finish();
+            }
+          }
+        });
   }
 
   private void finish() {

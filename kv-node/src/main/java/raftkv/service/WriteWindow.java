@@ -110,15 +110,14 @@ final class WriteWindow {
     }
     requests.write(
         write.request(),
-        watches.track(
-            outcome -> {
-              if (bypasses) {
-                bypassing -= cost;
-              } else {
-                releaseWhenApplied(write, cost, outcome.result());
-              }
-              respond.accept(outcome);
-            }));
+        watches.track(outcome -> {
+          if (bypasses) {
+            bypassing -= cost;
+          } else {
+            releaseWhenApplied(write, cost, outcome.result());
+          }
+          respond.accept(outcome);
+        }));
   }
 
   /** A follower must not forward heavy writes faster than it applies them: its reads would lag. */

@@ -18,10 +18,9 @@ class CheckpointHeapTest extends ValueCluster {
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () -> {
-              System.gc();
-              return captured.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return captured.refersTo(null);
+        });
   }
 }

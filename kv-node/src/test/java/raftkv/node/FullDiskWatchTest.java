@@ -73,11 +73,10 @@ final class FullDiskWatchTest extends SmallDisks {
   private Watch watch(KeyRange range) {
     Watches watches = new Watches(node.machine);
     node.requests()
-        .onChange(
-            () -> {
-              watches.match(Long.MAX_VALUE);
-              return false;
-            });
+        .onChange(() -> {
+          watches.match(Long.MAX_VALUE);
+          return false;
+        });
     return watches.open(Selection.of(range), node.machine.appliedIndex() + 1, () -> {});
   }
 

@@ -163,11 +163,10 @@ final class LearnerTest extends MemberCluster {
 
     assertThat(node(1).status().raft().term()).isEqualTo(term);
     assertThat(seen)
-        .anyMatch(
-            progress ->
-                progress.snapshotSentBytes() > 0
-                    && progress.snapshotSentBytes() < progress.snapshotBytes()
-                    && progress.promotionBlocker().equals("receiving a snapshot"));
+        .anyMatch(progress ->
+            progress.snapshotSentBytes() > 0
+                && progress.snapshotSentBytes() < progress.snapshotBytes()
+                && progress.promotionBlocker().equals("receiving a snapshot"));
     assertServes(awaitRole(joiner, MemberRole.VOTER));
   }
 

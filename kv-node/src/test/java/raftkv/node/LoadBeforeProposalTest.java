@@ -112,12 +112,11 @@ class LoadBeforeProposalTest extends ValueCluster {
   void shortageOfDescriptorsIsNotReportedAsLoss() {
     start("a");
     String file = leader.fileOf(leader.handle("a"));
-    leader.disk.guard(
-        call -> {
-          if (call.startsWith("open " + file)) {
-            throw new IOException("Too many open files");
-          }
-        });
+    leader.disk.guard(call -> {
+      if (call.startsWith("open " + file)) {
+        throw new IOException("Too many open files");
+      }
+    });
 
     assertThat(await(leader.submit(new Delete(null, key("a")))).refusal())
         .isEqualTo(Refusal.notReady("a disk read has failed"));

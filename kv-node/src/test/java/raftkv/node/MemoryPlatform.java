@@ -269,12 +269,11 @@ public abstract class MemoryPlatform implements Platform {
 
   /** Leaves no space for a new snapshot, until the next restart. */
   void rejectSnapshots() {
-    disk.guard(
-        call -> {
-          if (call.startsWith("create ") && call.contains(".saved")) {
-            throw new IOException("No space left on device");
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("create ") && call.contains(".saved")) {
+        throw new IOException("No space left on device");
+      }
+    });
   }
 
   void acceptSnapshots() {

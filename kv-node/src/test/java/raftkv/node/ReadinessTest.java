@@ -56,14 +56,13 @@ final class ReadinessTest extends MemberCluster {
   private List<Contact> lossesOf(KvNode node) {
     List<Contact> losses = new ArrayList<>();
     node.requests()
-        .onContact(
-            contact -> {
-              if (contact == Contact.PRESENT) {
-                losses.clear();
-              } else {
-                losses.add(contact);
-              }
-            });
+        .onContact(contact -> {
+          if (contact == Contact.PRESENT) {
+            losses.clear();
+          } else {
+            losses.add(contact);
+          }
+        });
     return losses;
   }
 

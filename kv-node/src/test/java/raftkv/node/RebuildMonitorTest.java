@@ -28,11 +28,10 @@ class RebuildMonitorTest extends ValueCluster {
     wipeThird();
     RebuildMonitor monitor = third.monitorRebuild(true);
     List<Phase> phases = new ArrayList<>();
-    until(
-        () -> {
-          phases.add(monitor.phase());
-          return monitor.phase() == Phase.DONE;
-        });
+    until(() -> {
+      phases.add(monitor.phase());
+      return monitor.phase() == Phase.DONE;
+    });
 
     assertThat(phases.stream().distinct())
         .containsExactly(Phase.EMPTY, Phase.IN_PROGRESS, Phase.DONE);

@@ -134,13 +134,12 @@ class RoundTripTest {
       case EVENT_OF_A_WRITE_ON_THE_LEADER -> event(node, name, put);
       case RENEWAL -> run(done -> renew(node, HOLDER, done));
       case LEASE_WITH_ITS_KEYS ->
-          run(
-              done ->
-                  service.whenLeaseKnown(
-                      new LeaseRequest(HOLDER, false, cluster.deadline()),
-                      /* withState= */ true,
-                      responder(done),
-                      time -> done.run()));
+          run(done ->
+              service.whenLeaseKnown(
+                  new LeaseRequest(HOLDER, false, cluster.deadline()),
+                  /* withState= */ true,
+                  responder(done),
+                  time -> done.run()));
       case FREE_LOCK -> run(done -> lock(node, name, HOLDER, done));
       case LOCK_RELEASED_ON_THE_LEADER -> handOver(node, name);
     };

@@ -48,12 +48,11 @@ final class SmallDiskCatchUpTest extends ValueCluster {
   }
 
   private void refuseNewSegments() {
-    third.disk.guard(
-        call -> {
-          if (call.startsWith("create segment-")) {
-            throw new IOException("No space left on device");
-          }
-        });
+    third.disk.guard(call -> {
+      if (call.startsWith("create segment-")) {
+        throw new IOException("No space left on device");
+      }
+    });
   }
 
   private void fillThirdUntilItAppliesFromMemory() {
@@ -206,13 +205,12 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     third.disk.capacity(8 * DISK_BYTES);
     int[] transfers = {0};
     third.start();
-    third.disk.guard(
-        call -> {
-          if (call.startsWith("create values-")) {
-            transfers[0]++;
-            throw new IOException("No space left on device");
-          }
-        });
+    third.disk.guard(call -> {
+      if (call.startsWith("create values-")) {
+        transfers[0]++;
+        throw new IOException("No space left on device");
+      }
+    });
 
     pass(30_000);
 
@@ -237,13 +235,12 @@ final class SmallDiskCatchUpTest extends ValueCluster {
     third.disk.capacity(8 * DISK_BYTES);
     long tooLarge = leader.probe.snapshots.newest().sizeBytes();
     third.start();
-    third.disk.guard(
-        call -> {
-          boolean hasAllPieces = network.snapshotBytes > 0 && network.snapshotBytes % tooLarge == 0;
-          if (hasAllPieces && call.startsWith("write ") && call.contains(".received")) {
-            throw new IOException("No space left on device");
-          }
-        });
+    third.disk.guard(call -> {
+      boolean hasAllPieces = network.snapshotBytes > 0 && network.snapshotBytes % tooLarge == 0;
+      if (hasAllPieces && call.startsWith("write ") && call.contains(".received")) {
+        throw new IOException("No space left on device");
+      }
+    });
 
     awaitAgreement();
 

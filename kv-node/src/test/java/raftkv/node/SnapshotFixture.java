@@ -99,9 +99,8 @@ final class SnapshotFixture {
     KvNode any = cluster.leader() == null ? cluster.running().get(0) : cluster.leaderNow();
     KvStateMachine first = any.machine;
     return cluster.running().stream()
-        .allMatch(
-            node ->
-                node.machine.appliedIndex() == first.appliedIndex()
-                    && node.machine.hash().equals(first.hash()));
+        .allMatch(node ->
+            node.machine.appliedIndex() == first.appliedIndex()
+                && node.machine.hash().equals(first.hash()));
   }
 }

@@ -73,11 +73,10 @@ final class SoleFounderTest extends MemberCluster {
 
     node(1).tuning = UnaryOperator.identity();
     List<String> warnings =
-        warningsDuring(
-            () -> {
-              node(1).restart();
-              lead(node(1));
-            });
+        warningsDuring(() -> {
+          node(1).restart();
+          lead(node(1));
+        });
 
     assertThat(warnings).anyMatch(line -> line.contains("would form a second cluster"));
     assertThat(node(1).status().wouldFormSecondCluster()).isTrue();
@@ -129,12 +128,11 @@ final class SoleFounderTest extends MemberCluster {
   @Test
   void bothOfTwoVotersWarnThatTheyTolerateNoFailure() {
     List<String> warnings =
-        warningsDuring(
-            () -> {
-              formToGrow();
-              joinAsVoter(2);
-              joinAsVoter(3);
-            });
+        warningsDuring(() -> {
+          formToGrow();
+          joinAsVoter(2);
+          joinAsVoter(3);
+        });
 
     assertThat(warnings.stream().filter(line -> line.contains("tolerate no failure")))
         .map(line -> line.substring(line.indexOf("node=")))

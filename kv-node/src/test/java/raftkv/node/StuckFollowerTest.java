@@ -117,12 +117,11 @@ final class StuckFollowerTest extends ValueCluster {
     leaveThirdBehind();
     third.snapshotNanos = 100 * MILLI;
     third.start();
-    third.disk.guard(
-        call -> {
-          if (call.startsWith("write ") && call.contains(".received")) {
-            throw new IOException("No space left on device");
-          }
-        });
+    third.disk.guard(call -> {
+      if (call.startsWith("write ") && call.contains(".received")) {
+        throw new IOException("No space left on device");
+      }
+    });
 
     assertThat(secondsWithContact()).isLessThan(60);
     assertThat(network.snapshotBytes).as("several transfers").isGreaterThan(3_200_000);

@@ -103,11 +103,10 @@ final class UnsettledLogTest extends ValueCluster {
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(
-            () -> {
-              System.gc();
-              return caller.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return caller.refersTo(null);
+        });
   }
 
   @Test

@@ -281,12 +281,11 @@ class ValueRepairTest extends ValueCluster {
   void valueThatCheckpointHoldsInlineLeavesTheHeapAfterRestart() {
     start("a");
     ValueHandle a = second.handle("a");
-    second.disk.guard(
-        call -> {
-          if (call.contains("snap")) {
-            a.repair(valueOf("a"));
-          }
-        });
+    second.disk.guard(call -> {
+      if (call.contains("snap")) {
+        a.repair(valueOf("a"));
+      }
+    });
     second.checkpoint();
 
     second.restart();

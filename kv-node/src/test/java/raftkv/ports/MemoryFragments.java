@@ -42,10 +42,9 @@ public final class MemoryFragments implements LogFragments.Store {
 
   public static List<LogPosition> positions(List<LogSpan> spans) {
     return spans.stream()
-        .flatMap(
-            span ->
-                LongStream.rangeClosed(span.firstIndex(), span.lastIndex())
-                    .mapToObj(index -> new LogPosition(index, span.term())))
+        .flatMap(span ->
+            LongStream.rangeClosed(span.firstIndex(), span.lastIndex())
+                .mapToObj(index -> new LogPosition(index, span.term())))
         .toList();
   }
 

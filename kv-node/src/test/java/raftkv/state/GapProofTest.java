@@ -100,15 +100,15 @@ final class GapProofTest {
 
     List<String> inDetail(List<History.Change> changes) {
       return changes.stream()
-          .sorted(Comparator.comparingLong(History.Change::index).thenComparing(GapProofTest::words))
-          .map(
-              change ->
-                  "%d %s %s %s"
-                      .formatted(
-                          change.index(),
-                          words(change),
-                          change.after(),
-                          selection.withPrevious() ? change.before() : ""))
+          .sorted(
+              Comparator.comparingLong(History.Change::index).thenComparing(GapProofTest::words))
+          .map(change ->
+              "%d %s %s %s"
+                  .formatted(
+                      change.index(),
+                      words(change),
+                      change.after(),
+                      selection.withPrevious() ? change.before() : ""))
           .toList();
     }
   }
@@ -317,17 +317,11 @@ final class GapProofTest {
   /** Adds a range to the table, as a peer that has merged its deletes would. */
   private void mergeRange(String from, String end, long index) {
     Bytes table =
-        ByteWriter.encode(
-            writer -> {
-              writer
-                  .oneByte(1)
-                  .eightBytes(0)
-                  .eightBytes(0)
-                  .eightBytes(history().start)
-                  .fourBytes(1);
-              KeyRange.between(bytes(from), bytes(end)).writeTo(writer);
-              writer.eightBytes(index);
-            });
+        ByteWriter.encode(writer -> {
+          writer.oneByte(1).eightBytes(0).eightBytes(0).eightBytes(history().start).fourBytes(1);
+          KeyRange.between(bytes(from), bytes(end)).writeTo(writer);
+          writer.eightBytes(index);
+        });
     assertThat(history().droppedDeletes.merge(table)).isTrue();
   }
 
@@ -442,10 +436,9 @@ final class GapProofTest {
     for (int first = 0; first < keys.size(); first += 128) {
       transact(
           keys.subList(first, Math.min(keys.size(), first + 128)).stream()
-              .<TxnStep>map(
-                  key ->
-                      new TxnStep.Store(
-                          bytes(key), KvValue.text(""), false, TxnStep.LeaseChange.NONE, 0, false))
+              .<TxnStep>map(key ->
+                  new TxnStep.Store(
+                      bytes(key), KvValue.text(""), false, TxnStep.LeaseChange.NONE, 0, false))
               .toList());
     }
   }

@@ -35,10 +35,9 @@ final class LoadedHistoryTest {
       History.Change change = loaded.at(number);
       assertThat(change).isEqualTo(written.at(written.first + number));
       assertThat(Stream.of(change.before(), change.after()).filter(Objects::nonNull))
-          .allSatisfy(
-              entry ->
-                  assertThat(entry.keyArray())
-                      .isSameAs(arrays.computeIfAbsent(entry.key(), Bytes::array)));
+          .allSatisfy(entry ->
+              assertThat(entry.keyArray())
+                  .isSameAs(arrays.computeIfAbsent(entry.key(), Bytes::array)));
     }
   }
 }

@@ -234,13 +234,12 @@ final class ColdReadsTest {
     node.values.limitReadAhead(64 << 20);
 
     byte[] stream =
-        drain(
-            () -> {
-              if (node.files.resources().claimedBytes() > 4 << 20) {
-                node.values.limitReadAhead(4 << 20);
-                assertThat(node.files.resources().claimedBytes()).isZero();
-              }
-            });
+        drain(() -> {
+          if (node.files.resources().claimedBytes() > 4 << 20) {
+            node.values.limitReadAhead(4 << 20);
+            assertThat(node.files.resources().claimedBytes()).isZero();
+          }
+        });
 
     assertThat(stream).isEqualTo(expected);
     assertThat(volume.reads).as("smaller windows have followed").isBetween(60, KEYS / 10);
@@ -254,13 +253,12 @@ final class ColdReadsTest {
     int[] readsBefore = {0};
 
     byte[] stream =
-        drain(
-            () -> {
-              assertThat(volume.reads - readsBefore[0])
-                  .as("its own values, and a wave or two")
-                  .isLessThanOrEqualTo(17 + 8);
-              readsBefore[0] = volume.reads;
-            });
+        drain(() -> {
+          assertThat(volume.reads - readsBefore[0])
+              .as("its own values, and a wave or two")
+              .isLessThanOrEqualTo(17 + 8);
+          readsBefore[0] = volume.reads;
+        });
 
     assertThat(stream).isEqualTo(expected);
     assertThat(volume.reads).isLessThan(KEYS / 10);

@@ -62,17 +62,16 @@ public final class CrashSearch<F> {
   public void run() {
     long begin = System.nanoTime();
     MemoryDisk disk = new MemoryDisk();
-    disk.guard(
-        call -> {
-          while (subject.maybeWorkBefore(call)) {
-            // its calls are guarded here as well
-          }
-          if (changes(call)) {
-            calls++;
-            cutPower(disk, call);
-            kill(disk.afterKill(), call);
-          }
-        });
+    disk.guard(call -> {
+      while (subject.maybeWorkBefore(call)) {
+        // its calls are guarded here as well
+      }
+      if (changes(call)) {
+        calls++;
+        cutPower(disk, call);
+        kill(disk.afterKill(), call);
+      }
+    });
     subject.live(between.apply(disk));
     disk.guard(call -> {});
     cutPower(disk, "the end");
@@ -112,12 +111,11 @@ public final class CrashSearch<F> {
       MemoryDisk left = disk.afterPowerCut(outcome);
       List<Found<F>> after = new ArrayList<>();
       if (firstCrashes % bounds.startsCut == 0) {
-        left.guard(
-            second -> {
-              if (changes(second)) {
-                cutPowerAgain(left, second, after);
-              }
-            });
+        left.guard(second -> {
+          if (changes(second)) {
+            cutPowerAgain(left, second, after);
+          }
+        });
       }
       CrashSubject.Started<F> node = start(left, where);
       F found = node.found();
@@ -140,12 +138,11 @@ public final class CrashSearch<F> {
     String where = "killed before call " + calls + ", " + call;
     List<Found<F>> during = new ArrayList<>();
     boolean cutsStart = calls % bounds.killedStartsCut == 0;
-    left.guard(
-        second -> {
-          if (cutsStart && changes(second)) {
-            cutPowerAgain(left, second, during);
-          }
-        });
+    left.guard(second -> {
+      if (cutsStart && changes(second)) {
+        cutPowerAgain(left, second, during);
+      }
+    });
     F found = start(left, where).found();
     left.guard(second -> {});
     List<Found<F>> afterwards = new ArrayList<>();

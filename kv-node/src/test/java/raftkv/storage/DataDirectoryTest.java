@@ -261,12 +261,11 @@ final class DataDirectoryTest {
    */
   private boolean becomesKnownBefore(int calls, DataDirectory directory) {
     int[] left = {calls};
-    disk.guard(
-        call -> {
-          if (left[0]-- == 0) {
-            throw new MemoryDisk.PowerCut(call);
-          }
-        });
+    disk.guard(call -> {
+      if (left[0]-- == 0) {
+        throw new MemoryDisk.PowerCut(call);
+      }
+    });
     try {
       directory.writeClusterId(CLUSTER);
       return true;

@@ -74,12 +74,11 @@ class FileFenceStoreTest {
         MemoryDisk crashing = new MemoryDisk();
         FileFenceStore store = open(crashing);
         int[] left = {calls};
-        crashing.guard(
-            call -> {
-              if (left[0]-- == 0) {
-                throw new MemoryDisk.PowerCut(call);
-              }
-            });
+        crashing.guard(call -> {
+          if (left[0]-- == 0) {
+            throw new MemoryDisk.PowerCut(call);
+          }
+        });
         told.clear();
         try {
           store.raise(FENCE, this::note);
@@ -100,12 +99,11 @@ class FileFenceStoreTest {
       FileFenceStore store = open(crashing);
       store.raise(FENCE, this::note);
       int[] left = {calls};
-      crashing.guard(
-          call -> {
-            if (left[0]-- == 0) {
-              throw new MemoryDisk.PowerCut(call);
-            }
-          });
+      crashing.guard(call -> {
+        if (left[0]-- == 0) {
+          throw new MemoryDisk.PowerCut(call);
+        }
+      });
       told.clear();
       try {
         store.lower(this::note);
@@ -132,12 +130,11 @@ class FileFenceStoreTest {
   @Test
   void failedForceIsReportedWithItsExitCode() {
     FileFenceStore store = open(disk);
-    disk.guard(
-        call -> {
-          if (call.startsWith("force")) {
-            throw new IOException("no space");
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("force")) {
+        throw new IOException("no space");
+      }
+    });
 
     store.raise(FENCE, this::note);
 

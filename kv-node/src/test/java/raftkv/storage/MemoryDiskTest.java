@@ -149,12 +149,11 @@ final class MemoryDiskTest implements DiskConformance {
   @Test
   void throwsWhatTheGuardThrowsAndDoesNothing() throws IOException {
     DiskFile file = durableFile("a");
-    disk.guard(
-        call -> {
-          if (call.startsWith("write")) {
-            throw new IOException("no luck with " + call);
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("write")) {
+        throw new IOException("no luck with " + call);
+      }
+    });
 
     assertThatThrownBy(() -> write(file, 0, 'x', 3)).hasMessage("no luck with write a 0+3");
     assertThat(file.sizeBytes()).isZero();

@@ -177,11 +177,10 @@ final class NodeScenario implements CrashSubject<NodePromises.Found> {
       incoming.take(Bytes.wrap(bytes, at, length), () -> {});
     }
     List<Received> outcome = new ArrayList<>();
-    incoming.finish(
-        received -> {
-          promises.snapshotPromised();
-          outcome.add(received);
-        });
+    incoming.finish(received -> {
+      promises.snapshotPromised();
+      outcome.add(received);
+    });
     node().run();
     Check.that(outcome.get(0) instanceof Received.Durable, "a snapshot arrives");
     whenDurable.run();

@@ -43,18 +43,17 @@ final class SpaceForCheckpointsTest {
     writeMostlyDeadFiles();
     long needed = node.machine.checkpointBytes() + NodeFiles.SMALL.segmentSizeBytes();
     List<Long> freeAfterCopies = new ArrayList<>();
-    disk.guard(
-        call -> {
-          if (call.startsWith("create segment-")) {
-            disk.guard(any -> {});
-            node.node.snapshots.save(node.machine.captureState(), 1, saved -> {});
-            node.node.snapshotWorker.runOne();
-            long capacity = disk.usedBytes() + needed + 6_000;
-            disk.capacity(capacity);
-            node.node.snapshotWorker.runOne();
-            freeAfterCopies.add(capacity - disk.usedBytes());
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("create segment-")) {
+        disk.guard(any -> {});
+        node.node.snapshots.save(node.machine.captureState(), 1, saved -> {});
+        node.node.snapshotWorker.runOne();
+        long capacity = disk.usedBytes() + needed + 6_000;
+        disk.capacity(capacity);
+        node.node.snapshotWorker.runOne();
+        freeAfterCopies.add(capacity - disk.usedBytes());
+      }
+    });
 
     for (int i = 0; i < 20 && freeAfterCopies.isEmpty(); i++) {
       node.put(0, 1_800);

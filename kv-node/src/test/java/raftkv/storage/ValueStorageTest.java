@@ -318,12 +318,11 @@ final class ValueStorageTest {
   void aCheckpointThatIsAbandonedAfterCopyingValuesLosesAndLeaksNothing() {
     fragment();
     long before = node.files.totalBytes();
-    disk.guard(
-        call -> {
-          if (call.startsWith("force values-")) {
-            node.node.snapshots.abandon();
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("force values-")) {
+        node.node.snapshots.abandon();
+      }
+    });
     assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.Abandoned.class);
     disk.guard(any -> {});
     disk.evict();
@@ -339,12 +338,11 @@ final class ValueStorageTest {
   void aFailedFsyncOfAValueFileIsNotRetried() {
     fragment();
     AtomicBoolean hasFailed = new AtomicBoolean();
-    disk.guard(
-        call -> {
-          if (call.startsWith("force values-") && !hasFailed.getAndSet(true)) {
-            throw new IOException("No space left on device");
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("force values-") && !hasFailed.getAndSet(true)) {
+        throw new IOException("No space left on device");
+      }
+    });
 
     assertThat(node.checkpoint()).isInstanceOf(SnapshotStore.Saved.RanOut.class);
   }

@@ -247,12 +247,11 @@ final class S3Store implements ObjectStore {
   private static String complete(
       S3Client s3, BucketUrl object, String id, List<CompletedPart> parts) {
     try {
-      return s3.completeMultipartUpload(
-              to ->
-                  to.bucket(object.bucket())
-                      .key(object.key())
-                      .uploadId(id)
-                      .multipartUpload(upload -> upload.parts(parts)))
+      return s3.completeMultipartUpload(to ->
+              to.bucket(object.bucket())
+                  .key(object.key())
+                  .uploadId(id)
+                  .multipartUpload(upload -> upload.parts(parts)))
           .eTag();
     } catch (S3Exception refused) {
       // If a response was lost, its retry no longer finds the upload.
@@ -275,11 +274,10 @@ final class S3Store implements ObjectStore {
   private static void abortUploads(S3Client s3, BucketUrl object) {
     try {
       for (MultipartUpload upload :
-          s3.listMultipartUploads(
-                  in ->
-                      in.bucket(object.bucket())
-                          .prefix(object.key())
-                          .overrideConfiguration(call -> call.apiCallTimeout(CLEANUP_TIMEOUT)))
+          s3.listMultipartUploads(in ->
+                  in.bucket(object.bucket())
+                      .prefix(object.key())
+                      .overrideConfiguration(call -> call.apiCallTimeout(CLEANUP_TIMEOUT)))
               .uploads()) {
         if (upload.key().equals(object.key())) {
           abort(s3, object, upload.uploadId());
@@ -292,12 +290,11 @@ final class S3Store implements ObjectStore {
 
   private static void abort(S3Client s3, BucketUrl object, String id) {
     try {
-      s3.abortMultipartUpload(
-          of ->
-              of.bucket(object.bucket())
-                  .key(object.key())
-                  .uploadId(id)
-                  .overrideConfiguration(call -> call.apiCallTimeout(CLEANUP_TIMEOUT)));
+      s3.abortMultipartUpload(of ->
+          of.bucket(object.bucket())
+              .key(object.key())
+              .uploadId(id)
+              .overrideConfiguration(call -> call.apiCallTimeout(CLEANUP_TIMEOUT)));
     } catch (SdkException failed) {
       // The next upload of this object tries again.
     }

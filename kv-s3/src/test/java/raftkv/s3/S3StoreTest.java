@@ -139,10 +139,9 @@ final class S3StoreTest {
   @Test
   void aColdObjectThatRevealsNoChecksumMatchesNoFile() throws IOException {
     ObjectStore store =
-        storeWith(
-            () -> {
-              throw InvalidObjectStateException.builder().statusCode(403).build();
-            });
+        storeWith(() -> {
+          throw InvalidObjectStateException.builder().statusCode(403).build();
+        });
 
     assertThat(store.holds(OBJECT, Files.writeString(directory.resolve("file"), "x"))).isFalse();
   }

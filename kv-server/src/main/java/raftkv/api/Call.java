@@ -98,15 +98,14 @@ public abstract class Call<T> implements Responder<T> {
   /** Returns a callback that responds with the result of a request, or with its refusal. */
   public final <R> Consumer<Outcome<R>> responding(Function<R, T> response) {
     return outcome ->
-        run(
-            () -> {
-              Refusal refusal = outcome.refusal();
-              if (refusal == null) {
-                succeed(response.apply(outcome.get()));
-              } else {
-                refuse(refusal);
-              }
-            });
+        run(() -> {
+          Refusal refusal = outcome.refusal();
+          if (refusal == null) {
+            succeed(response.apply(outcome.get()));
+          } else {
+            refuse(refusal);
+          }
+        });
   }
 
   @Override

@@ -64,11 +64,9 @@ public final class ClientPort implements ClientListener {
     isWanted = open;
     if (!open) {
       node.requests()
-          .status(
-              status ->
-                  LOG.warn(
-                      "closing the client port until this node has recovered: {}",
-                      status.condition()));
+          .status(status ->
+              LOG.warn(
+                  "closing the client port until this node has recovered: {}", status.condition()));
     }
     worker.execute(this::update);
   }

@@ -308,15 +308,14 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
     if (!streaming) {
       loop.schedule(this::flushWhileOnWorker, FLUSH_NANOS);
     }
-    worker.execute(
-        () -> {
-          try {
-            send.run();
-          } catch (RuntimeException failure) {
-            LOG.warn("cannot send a response", failure);
-          }
-          loop.execute(() -> backOnLoop(done));
-        });
+    worker.execute(() -> {
+      try {
+        send.run();
+      } catch (RuntimeException failure) {
+        LOG.warn("cannot send a response", failure);
+      }
+      loop.execute(() -> backOnLoop(done));
+    });
   }
 
   /** The client receives a large response while it is serialized, so its buffers are reused. */

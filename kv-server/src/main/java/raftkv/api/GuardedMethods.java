@@ -119,9 +119,8 @@ public final class GuardedMethods extends HandlerRegistry {
 
   /** Builds a gRPC server that runs on the I/O threads, and relays its calls to these methods. */
   Server serve(ServerBuilder<?> grpc, Relay relay) {
-    services.forEach(
-        service ->
-            grpc.addService(ServiceMethods.changed(service, method -> relayed(method, relay))));
+    services.forEach(service ->
+        grpc.addService(ServiceMethods.changed(service, method -> relayed(method, relay))));
     HandlerRegistry unknown =
         new HandlerRegistry() {
           @Override

@@ -48,9 +48,8 @@ final class HealthReporter {
 
   private void update() {
     if (!stopped) {
-      requests.status(
-          status ->
-              setServing(status.isReady() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING));
+      requests.status(status ->
+          setServing(status.isReady() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING));
       loop.schedule(this::update, INTERVAL_NANOS);
     }
   }

@@ -43,23 +43,20 @@ final class WarmUp {
   /** Makes all calls. Failures are ignored. */
   void run() {
     try {
-      attempt(
-          () ->
-              ClusterServiceGrpc.newBlockingStub(channel)
-                  .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                  .status(StatusRequest.getDefaultInstance()));
+      attempt(() ->
+          ClusterServiceGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .status(StatusRequest.getDefaultInstance()));
       // The empty key is refused, so the call has no effect. It also loads the classes for errors
       // with details.
-      attempt(
-          () ->
-              KvServiceGrpc.newBlockingStub(channel)
-                  .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                  .put(PutRequest.getDefaultInstance()));
-      attempt(
-          () ->
-              HealthGrpc.newBlockingStub(channel)
-                  .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                  .check(HealthCheckRequest.getDefaultInstance()));
+      attempt(() ->
+          KvServiceGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .put(PutRequest.getDefaultInstance()));
+      attempt(() ->
+          HealthGrpc.newBlockingStub(channel)
+              .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+              .check(HealthCheckRequest.getDefaultInstance()));
       pipeline();
       reflection();
       etcd();

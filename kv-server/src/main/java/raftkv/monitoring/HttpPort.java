@@ -121,8 +121,7 @@ public final class HttpPort implements AutoCloseable {
             wallMillis);
     port.bind(address);
     long seconds = TrafficHistory.INTERVAL.toSeconds();
-    var _ =
-        port.thread.scheduleWithFixedDelay(pages::sample, seconds, seconds, TimeUnit.SECONDS);
+    var _ = port.thread.scheduleWithFixedDelay(pages::sample, seconds, seconds, TimeUnit.SECONDS);
     return port;
   }
 
@@ -158,11 +157,10 @@ public final class HttpPort implements AutoCloseable {
     var _ =
         connection
             .closeFuture()
-            .addListener(
-                closed -> {
-                  connections.remove(connection);
-                  timeout.cancel(false);
-                });
+            .addListener(closed -> {
+              connections.remove(connection);
+              timeout.cancel(false);
+            });
   }
 
   private void disconnect(Channel connection) {

@@ -70,11 +70,10 @@ public final class PageHandler implements HttpHandler {
       return;
     }
     try {
-      executor.execute(
-          () -> {
-            Answer answer = render(request);
-            exchange.execute(() -> send(exchange, answer));
-          });
+      executor.execute(() -> {
+        Answer answer = render(request);
+        exchange.execute(() -> send(exchange, answer));
+      });
     } catch (RejectedExecutionException full) {
       reject(503, "too many requests for monitoring pages", exchange);
     }

@@ -170,8 +170,7 @@ public final class NettyLoop implements AutoCloseable {
         new InboundControl(inboundLimits, reason -> warnings.warn("dropped a call", reason));
     this.connections = new Connections(warnings, tls, inbound);
     int interval = InboundControl.CHECK_SECONDS;
-    var _ =
-        thread.scheduleWithFixedDelay(inbound::check, interval, interval, TimeUnit.SECONDS);
+    var _ = thread.scheduleWithFixedDelay(inbound::check, interval, interval, TimeUnit.SECONDS);
     // The thread factory adds a number to the name, which is removed here.
     thread.execute(() -> Thread.currentThread().setName(threadName));
   }

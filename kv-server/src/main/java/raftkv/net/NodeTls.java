@@ -178,12 +178,11 @@ final class NodeTls implements AutoCloseable {
     var _ =
         handler
             .handshakeFuture()
-            .addListener(
-                done -> {
-                  if (!done.isSuccess()) {
-                    onFailure(accepted, handler, done.cause());
-                  }
-                });
+            .addListener(done -> {
+              if (!done.isSuccess()) {
+                onFailure(accepted, handler, done.cause());
+              }
+            });
     return handler;
   }
 

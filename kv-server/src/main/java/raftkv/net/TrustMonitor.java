@@ -53,21 +53,20 @@ final class TrustMonitor {
         byPeer.computeIfAbsent(peer, key -> new ArrayList<>()).add(connection);
       }
     }
-    byPeer.forEach(
-        (peer, connections) -> {
-          try {
-            trust.recheck(peer.chain().toArray(new Certificate[0]), peer.isServer());
-          } catch (CertificateException untrusted) {
-            String holder = Subjects.holder((X509Certificate) peer.chain().get(0));
-            warnings.warn(
-                "closed a connection",
-                "the certificate of "
-                    + holder
-                    + " ended: it has expired, or its CA was removed: "
-                    + Causes.rootMessage(untrusted));
-            connections.forEach(Dismissal::cutOffLater);
-          }
-        });
+    byPeer.forEach((peer, connections) -> {
+      try {
+        trust.recheck(peer.chain().toArray(new Certificate[0]), peer.isServer());
+      } catch (CertificateException untrusted) {
+        String holder = Subjects.holder((X509Certificate) peer.chain().get(0));
+        warnings.warn(
+            "closed a connection",
+            "the certificate of "
+                + holder
+                + " ended: it has expired, or its CA was removed: "
+                + Causes.rootMessage(untrusted));
+        connections.forEach(Dismissal::cutOffLater);
+      }
+    });
   }
 
   /**

@@ -101,12 +101,11 @@ final class ExpectedCluster {
     settings.contacts().forEach(address -> probe(address, null));
     settings
         .addresses()
-        .forEach(
-            (node, address) -> {
-              if (!node.equals(settings.self())) {
-                probe(address, node);
-              }
-            });
+        .forEach((node, address) -> {
+          if (!node.equals(settings.self())) {
+            probe(address, node);
+          }
+        });
   }
 
   /** Probes an address in {@code --peers} for that node, or one in {@code --join} for any node. */

@@ -121,13 +121,12 @@ final class ForwardStream extends ClientCall.Listener<ForwardResponse> {
 
   private void reportAbandoned() {
     List<Long> ids = new ArrayList<>();
-    waiting.forEach(
-        (id, write) -> {
-          if (!write.reported && write.abandoned.getAsBoolean()) {
-            write.reported = true;
-            ids.add(id);
-          }
-        });
+    waiting.forEach((id, write) -> {
+      if (!write.reported && write.abandoned.getAsBoolean()) {
+        write.reported = true;
+        ids.add(id);
+      }
+    });
     if (!ids.isEmpty()) {
       flush();
       call.sendMessage(message().addAllAbandoned(ids).build());

@@ -214,13 +214,12 @@ final class InboundLinks {
   void opened(Remote sender, Hello hello, @Nullable NodeAddress dialled) {
     context
         .loop()
-        .execute(
-            () -> {
-              context
-                  .addresses()
-                  .heard(sender.node(), sender.addresses(), hello.getConfigurationIndex(), dialled);
-              peerHeard.accept(sender);
-            });
+        .execute(() -> {
+          context
+              .addresses()
+              .heard(sender.node(), sender.addresses(), hello.getConfigurationIndex(), dialled);
+          peerHeard.accept(sender);
+        });
   }
 
   /** Why a call beside the stream is refused, or null. A guest must have an open stream. */

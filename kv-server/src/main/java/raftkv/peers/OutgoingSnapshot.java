@@ -221,12 +221,11 @@ final class OutgoingSnapshot {
 
     @Override
     public void onMessage(InstallSnapshotResponse frame) {
-      loop.execute(
-          () -> {
-            if (!over) {
-              onFrame(frame);
-            }
-          });
+      loop.execute(() -> {
+        if (!over) {
+          onFrame(frame);
+        }
+      });
     }
 
     @Override

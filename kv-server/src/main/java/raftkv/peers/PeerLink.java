@@ -388,12 +388,11 @@ final class PeerLink {
   }
 
   private void ifCurrent(long number, Runnable task) {
-    loop.execute(
-        () -> {
-          if (number == linkNumber && call != null) {
-            task.run();
-          }
-        });
+    loop.execute(() -> {
+      if (number == linkNumber && call != null) {
+        task.run();
+      }
+    });
   }
 
   /** Receives the events of one link. */

@@ -106,11 +106,10 @@ final class HealthFile implements AutoCloseable {
 
   private void write(String state) {
     writing = true;
-    worker.execute(
-        () -> {
-          writeNow(state);
-          writing = false;
-        });
+    worker.execute(() -> {
+      writeNow(state);
+      writing = false;
+    });
   }
 
   /** Called on the worker. */

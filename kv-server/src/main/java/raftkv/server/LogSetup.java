@@ -173,13 +173,12 @@ final class LogSetup {
             .addAttribute("alwaysWriteExceptions", false)
             .addAttribute("defaultPattern", pattern.apply(7));
     Map.of("FATAL", 2, "ERROR", 3, "WARN", 4, "INFO", 6)
-        .forEach(
-            (name, priority) ->
-                selector.addComponent(
-                    builder
-                        .newComponent("PatternMatch")
-                        .addAttribute("key", name)
-                        .addAttribute("pattern", pattern.apply(priority))));
+        .forEach((name, priority) ->
+            selector.addComponent(
+                builder
+                    .newComponent("PatternMatch")
+                    .addAttribute("key", name)
+                    .addAttribute("pattern", pattern.apply(priority))));
     return selector;
   }
 

@@ -270,12 +270,11 @@ final class NodeHost implements Platform.Host {
     if (clientPort != null) {
       clientPort.stop();
     }
-    loop.execute(
-        () -> {
-          // GOAWAY goes first, so that clients resume their streams elsewhere.
-          netty.dismissClients(whenLeft);
-          api().drain();
-        });
+    loop.execute(() -> {
+      // GOAWAY goes first, so that clients resume their streams elsewhere.
+      netty.dismissClients(whenLeft);
+      api().drain();
+    });
   }
 
   private Endpoints endpoints() {

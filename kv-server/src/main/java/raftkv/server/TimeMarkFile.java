@@ -100,11 +100,10 @@ final class TimeMarkFile implements TimeMarks.Store {
   private void submit(ByteBuffer record) {
     int submitted = generation;
     if (queue.tryAcquire()) {
-      worker.execute(
-          () -> {
-            write(record, submitted);
-            queue.release();
-          });
+      worker.execute(() -> {
+        write(record, submitted);
+        queue.release();
+      });
     }
   }
 

@@ -88,11 +88,10 @@ final class CertificateAuthority {
             "ExtendedKeyUsage=" + (node ? "serverAuth,clientAuth" : "clientAuth"),
             "-ext",
             "SubjectAlternativeName=" + String.join(",", names));
-    return inStore(
-        store -> {
-          save(store);
-          return generate(store, ISSUED, days, options);
-        });
+    return inStore(store -> {
+      save(store);
+      return generate(store, ISSUED, days, options);
+    });
   }
 
   /** Something that is done with a key store. */

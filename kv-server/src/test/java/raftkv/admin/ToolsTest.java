@@ -63,11 +63,10 @@ final class ToolsTest {
     assertThat(run.out.get(1)).startsWith(FIRST + ":0 segment last=0@0 commit=0 term=0 votedFor=");
     assertThat(run.out).filteredOn(line -> line.contains(" entry index=")).hasSize(50);
     assertThat(run.out)
-        .anyMatch(
-            line ->
-                line.endsWith(
-                    " entry index=5 term=3 kind=COMMAND bytes=75 put key5 (10 bytes) by client2"
-                        + " number 5"))
+        .anyMatch(line ->
+            line.endsWith(
+                " entry index=5 term=3 kind=COMMAND bytes=75 put key5 (10 bytes) by client2"
+                    + " number 5"))
         .anyMatch(line -> line.contains(" batch record=3 entries=1 ") && line.contains("last=2@3"))
         .anyMatch(line -> line.contains(" close ") && line.startsWith(FIRST))
         .anyMatch(line -> line.contains(" marker "))
@@ -207,18 +206,17 @@ final class ToolsTest {
   void theHelpOfEveryToolExplainsEachOption() {
     assertThat(OptionParser.model().getSubcommands())
         .hasSize(7)
-        .allSatisfy(
-            (name, tool) -> {
-              Run help = run(name, "--wrong", "--help");
-              String text = String.join("", help.out).replace(" ", "");
+        .allSatisfy((name, tool) -> {
+          Run help = run(name, "--wrong", "--help");
+          String text = String.join("", help.out).replace(" ", "");
 
-              assertThat(help.code).isEqualTo(ExitCode.CLEAN);
-              assertThat(help.out).allMatch(line -> line.length() <= 80);
-              for (OptionSpec option : tool.getCommandSpec().options()) {
-                assertThat(text)
-                    .contains(option.longestName(), option.description()[0].replace(" ", ""));
-              }
-            });
+          assertThat(help.code).isEqualTo(ExitCode.CLEAN);
+          assertThat(help.out).allMatch(line -> line.length() <= 80);
+          for (OptionSpec option : tool.getCommandSpec().options()) {
+            assertThat(text)
+                .contains(option.longestName(), option.description()[0].replace(" ", ""));
+          }
+        });
   }
 
   /** The exit code is that of a start on the same files. */

@@ -93,26 +93,24 @@ class BadCallsTest {
         Arguments.of(
             "READ_OPTIONS_INVALID",
             "read.consistency",
-            call(
-                s ->
-                    s.kv.get(
-                        GetRequest.newBuilder()
-                            .setKey("k")
-                            .setRead(ReadOptions.newBuilder().setMinIndex(5))
-                            .build()))),
+            call(s ->
+                s.kv.get(
+                    GetRequest.newBuilder()
+                        .setKey("k")
+                        .setRead(ReadOptions.newBuilder().setMinIndex(5))
+                        .build()))),
         Arguments.of(
             "NUMBER_OUT_OF_RANGE",
             "min_index",
-            call(
-                s ->
-                    s.kv.get(
-                        GetRequest.newBuilder()
-                            .setKey("k")
-                            .setRead(
-                                ReadOptions.newBuilder()
-                                    .setConsistency(Consistency.CONSISTENCY_STALE)
-                                    .setMinIndex(-5))
-                            .build()))));
+            call(s ->
+                s.kv.get(
+                    GetRequest.newBuilder()
+                        .setKey("k")
+                        .setRead(
+                            ReadOptions.newBuilder()
+                                .setConsistency(Consistency.CONSISTENCY_STALE)
+                                .setMinIndex(-5))
+                        .build()))));
   }
 
   static Stream<Arguments> otherBadCalls() {
@@ -122,10 +120,9 @@ class BadCallsTest {
         Arguments.of(
             "NUMBER_OUT_OF_RANGE",
             "expected_mod_index",
-            call(
-                s ->
-                    s.kv.delete(
-                        DeleteRequest.newBuilder().setKey("k").setExpectedModIndex(-1).build()))),
+            call(s ->
+                s.kv.delete(
+                    DeleteRequest.newBuilder().setKey("k").setExpectedModIndex(-1).build()))),
         Arguments.of(
             "CLIENT_ID_MISSING",
             "client_id",
@@ -133,10 +130,9 @@ class BadCallsTest {
         Arguments.of(
             "TARGET_UNKNOWN",
             "target_id",
-            call(
-                s ->
-                    s.cluster.transferLeadership(
-                        TransferLeadershipRequest.newBuilder().setTargetId(256).build()))));
+            call(s ->
+                s.cluster.transferLeadership(
+                    TransferLeadershipRequest.newBuilder().setTargetId(256).build()))));
   }
 
   @ParameterizedTest

@@ -80,9 +80,8 @@ class KvServiceTest {
 
     Client list(String prefix, int limit) {
       RangeQuery query = RangeQuery.page(KeyRange.prefix(bytes(prefix)), limit, false, false);
-      return scan(
-          (view, header) ->
-              view.range(query, 0).entries().stream().mapToLong(e -> e.valueArray().length).sum());
+      return scan((view, header) ->
+          view.range(query, 0).entries().stream().mapToLong(e -> e.valueArray().length).sum());
     }
 
     Client get(String key) {
@@ -275,11 +274,10 @@ class KvServiceTest {
   void failureOnTheWorkerFailsOneRequest() {
     Client faulty =
         new Client()
-            .scan(
-                (view, header) -> {
-                  view.requireCaptured();
-                  throw new IllegalStateException("for this test");
-                });
+            .scan((view, header) -> {
+              view.requireCaptured();
+              throw new IllegalStateException("for this test");
+            });
     Client next = new Client().list("small/", 0);
 
     runWorker();

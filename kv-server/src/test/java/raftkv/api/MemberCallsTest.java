@@ -128,9 +128,8 @@ class MemberCallsTest {
   })
   void malformedChangeDoesNotReachTheNode(int id, String endpoint, long index, String reason) {
     ServiceFixture.Seen seen =
-        failure(
-            () ->
-                service.cluster.addMember(add(id, endpoint).setConfigurationIndex(index).build()));
+        failure(() ->
+            service.cluster.addMember(add(id, endpoint).setConfigurationIndex(index).build()));
 
     assertThat(seen.code()).isEqualTo(Code.INVALID_ARGUMENT);
     assertThat(seen.reason()).isEqualTo(reason);

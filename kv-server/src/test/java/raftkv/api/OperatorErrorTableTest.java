@@ -103,9 +103,8 @@ class OperatorErrorTableTest {
     service.requests.transferOutcome = outcome;
 
     ServiceFixture.Seen seen =
-        failure(
-            () ->
-                service.cluster.transferLeadership(TransferLeadershipRequest.getDefaultInstance()));
+        failure(() ->
+            service.cluster.transferLeadership(TransferLeadershipRequest.getDefaultInstance()));
 
     assertThat(seen.code()).isEqualTo(code);
     assertThat(seen.reason()).isEqualTo(reason);

@@ -88,11 +88,10 @@ final class ScriptedRequests implements Requests {
   public void write(WriteRequest request, Consumer<Outcome<Written>> answer) {
     written = request;
     writes++;
-    give(
-        () -> {
-          answer.accept(log == null ? writeOutcome : log.write(request));
-          changed();
-        });
+    give(() -> {
+      answer.accept(log == null ? writeOutcome : log.write(request));
+      changed();
+    });
   }
 
   @Override
@@ -133,12 +132,11 @@ final class ScriptedRequests implements Requests {
   @Override
   public void readLog(
       long afterIndex, long throughIndex, Consumer<Outcome<AppliedEntries>> answer) {
-    give(
-        () ->
-            answer.accept(
-                log == null
-                    ? Outcome.refused(Refusal.noLeader())
-                    : log.page(afterIndex, throughIndex)));
+    give(() ->
+        answer.accept(
+            log == null
+                ? Outcome.refused(Refusal.noLeader())
+                : log.page(afterIndex, throughIndex)));
   }
 
   @Override

@@ -84,10 +84,9 @@ class StreamTokenTest {
 
   @Test
   void theHandlerThrowsAtItsStart() {
-    open(
-        (call, headers) -> {
-          throw new IllegalStateException("planted");
-        });
+    open((call, headers) -> {
+      throw new IllegalStateException("planted");
+    });
 
     assertEnded(Status.Code.UNKNOWN);
   }
@@ -95,14 +94,13 @@ class StreamTokenTest {
   /** Returns a stream whose timer has fired once, and has been set again. */
   private ClientCall<?, ?> openSilentStream(Consumer<ServerCall<?, ?>> onHalfClose) {
     ClientCall<?, ?> stream =
-        open(
-            (call, headers) ->
-                new ServerCall.Listener<>() {
-                  @Override
-                  public void onHalfClose() {
-                    onHalfClose.accept(call);
-                  }
-                });
+        open((call, headers) ->
+            new ServerCall.Listener<>() {
+              @Override
+              public void onHalfClose() {
+                onHalfClose.accept(call);
+              }
+            });
     service.loop.runTimers();
     assertThat(service.loop.timerCount()).isEqualTo(otherTimers + 1);
     return stream;

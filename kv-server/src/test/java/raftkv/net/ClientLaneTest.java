@@ -63,14 +63,13 @@ class ClientLaneTest {
     connect(prefersEpoll && Epoll.isAvailable());
     Channel member = accepted.get(CROWD - 1);
 
-    whileTheLoopIsBusy(
-        () -> {
-          ClientLane.prioritize(member);
-          for (Socket client : clients) {
-            client.getOutputStream().write(1);
-          }
-          return null;
-        });
+    whileTheLoopIsBusy(() -> {
+      ClientLane.prioritize(member);
+      for (Socket client : clients) {
+        client.getOutputStream().write(1);
+      }
+      return null;
+    });
 
     assertThat(mostBetweenTimers).isLessThan(MAX_BETWEEN_TIMERS);
     assertThat(order).doesNotHaveDuplicates();
@@ -81,11 +80,10 @@ class ClientLaneTest {
   void responsesToACrowdDoNotDelayTimers() throws Exception {
     connect(false);
 
-    whileTheLoopIsBusy(
-        () -> {
-          accepted.forEach(each -> each.eventLoop().execute(() -> serve(each)));
-          return null;
-        });
+    whileTheLoopIsBusy(() -> {
+      accepted.forEach(each -> each.eventLoop().execute(() -> serve(each)));
+      return null;
+    });
 
     assertThat(mostBetweenTimers).isLessThan(MAX_BETWEEN_TIMERS);
     assertThat(order).isEqualTo(accepted);

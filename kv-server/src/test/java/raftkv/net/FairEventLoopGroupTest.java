@@ -18,11 +18,10 @@ class FairEventLoopGroupTest {
     try (NettyLoop netty = new NettyLoop("fair")) {
       ScheduledExecutorService loop = netty.executor();
       CompletableFuture<Long> beforePoll = new CompletableFuture<>();
-      loop.execute(
-          () -> {
-            var _ = loop.schedule(() -> beforePoll.complete(chained), 0, TimeUnit.SECONDS);
-            chain(loop, beforePoll);
-          });
+      loop.execute(() -> {
+        var _ = loop.schedule(() -> beforePoll.complete(chained), 0, TimeUnit.SECONDS);
+        chain(loop, beforePoll);
+      });
 
       // A whole second has millions. A slower machine only lowers the count.
       assertThat(beforePoll.join()).isLessThan(500_000);

@@ -54,12 +54,10 @@ abstract class SalvagedNode extends MemberCluster {
     Map<String, Bytes> restored = new TreeMap<>();
     node.machine
         .now()
-        .scan(
-            entry -> {
-              byte[] value =
-                  entry.handle() == null ? entry.valueArray() : node.read(entry.handle());
-              return restored.put(entry.keyText(), Bytes.wrap(value)) == null;
-            });
+        .scan(entry -> {
+          byte[] value = entry.handle() == null ? entry.valueArray() : node.read(entry.handle());
+          return restored.put(entry.keyText(), Bytes.wrap(value)) == null;
+        });
     return restored;
   }
 

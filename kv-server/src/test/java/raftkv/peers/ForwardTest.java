@@ -175,19 +175,18 @@ class ForwardTest {
   /** Commands of which each is one byte longer than the one before. */
   private List<CompletableFuture<Outcome<Written>>> ofOneTurn(int writes, int firstBytes)
       throws Exception {
-    return one.onLoop(
-        () -> {
-          List<CompletableFuture<Outcome<Written>>> replies = new ArrayList<>();
-          for (int i = 0; i < writes; i++) {
-            CompletableFuture<Outcome<Written>> reply = new CompletableFuture<>();
-            one.transport.forward(
-                new NodeId(2),
-                new Transport.ForwardRequest(bytes(firstBytes + i), true, 20_000_000_000L),
-                reply::complete);
-            replies.add(reply);
-          }
-          return replies;
-        });
+    return one.onLoop(() -> {
+      List<CompletableFuture<Outcome<Written>>> replies = new ArrayList<>();
+      for (int i = 0; i < writes; i++) {
+        CompletableFuture<Outcome<Written>> reply = new CompletableFuture<>();
+        one.transport.forward(
+            new NodeId(2),
+            new Transport.ForwardRequest(bytes(firstBytes + i), true, 20_000_000_000L),
+            reply::complete);
+        replies.add(reply);
+      }
+      return replies;
+    });
   }
 
   private static int lengthOf(Transport.@Nullable ForwardRequest request) {
@@ -247,12 +246,11 @@ class ForwardTest {
 
   private CompletableFuture<Outcome<Written>> forward(Bytes command, long remainingNanos) {
     CompletableFuture<Outcome<Written>> reply = new CompletableFuture<>();
-    one.loop.execute(
-        () ->
-            one.transport.forward(
-                new NodeId(2),
-                new Transport.ForwardRequest(command, true, remainingNanos),
-                reply::complete));
+    one.loop.execute(() ->
+        one.transport.forward(
+            new NodeId(2),
+            new Transport.ForwardRequest(command, true, remainingNanos),
+            reply::complete));
     return reply;
   }
 

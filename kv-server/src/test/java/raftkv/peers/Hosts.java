@@ -196,11 +196,10 @@ final class Hosts {
   /** Repeats a message, as Raft does, until it has reached that process. */
   void deliver(TestLink from, int to, TestLink receiver) {
     PeerMessage message = new PeerMessage.DigestWanted(++messages);
-    until(
-        () -> {
-          from.send(to, message);
-          return receiver.messages.contains(message);
-        });
+    until(() -> {
+      from.send(to, message);
+      return receiver.messages.contains(message);
+    });
   }
 
   static void until(Callable<Boolean> condition) {

@@ -196,11 +196,10 @@ class LinksTest {
   @Test
   void badMessageClosesTheStreamAndIsNotDelivered() throws Exception {
     Status status =
-        statusOf(
-            requests -> {
-              requests.onNext(hello(1));
-              requests.onNext(heartbeat(0, 1));
-            });
+        statusOf(requests -> {
+          requests.onNext(hello(1));
+          requests.onNext(heartbeat(0, 1));
+        });
 
     assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
     assertThat(status.getDescription()).isEqualTo("no leader in term 0");
@@ -210,21 +209,20 @@ class LinksTest {
   @Test
   void damagedEntryClosesTheStream() throws Exception {
     Status status =
-        statusOf(
-            requests -> {
-              requests.onNext(hello(1));
-              requests.onNext(
-                  ExchangeRequest.newBuilder()
-                      .setCore(
-                          CoreMessage.newBuilder()
-                              .setTerm(1)
-                              .setAppendEntries(
-                                  AppendEntries.newBuilder()
-                                      .setPrev(LogPosition.getDefaultInstance())
-                                      .setRound(1)
-                                      .addEntries(ByteString.copyFrom(new byte[40]))))
-                      .build());
-            });
+        statusOf(requests -> {
+          requests.onNext(hello(1));
+          requests.onNext(
+              ExchangeRequest.newBuilder()
+                  .setCore(
+                      CoreMessage.newBuilder()
+                          .setTerm(1)
+                          .setAppendEntries(
+                              AppendEntries.newBuilder()
+                                  .setPrev(LogPosition.getDefaultInstance())
+                                  .setRound(1)
+                                  .addEntries(ByteString.copyFrom(new byte[40]))))
+                  .build());
+        });
 
     assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
     assertThat(status.getDescription()).contains("damaged entry");

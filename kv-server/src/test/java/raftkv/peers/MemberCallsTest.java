@@ -60,12 +60,11 @@ final class MemberCallsTest {
     TestLink one = hosts.node(1, port1).data(founded(1)).start();
     List<Probe> probes = new ArrayList<>();
 
-    one.loop.execute(
-        () -> {
-          for (int i = 0; i <= MemberClient.MAX_CONNECTIONS; i++) {
-            one.transport.probe(address(port2), probes::add);
-          }
-        });
+    one.loop.execute(() -> {
+      for (int i = 0; i <= MemberClient.MAX_CONNECTIONS; i++) {
+        one.transport.probe(address(port2), probes::add);
+      }
+    });
 
     Hosts.until(() -> one.onLoop(probes::size) > MemberClient.MAX_CONNECTIONS);
     assertThat(probes).containsOnlyOnce(new Probe.Unanswered("too many calls"));

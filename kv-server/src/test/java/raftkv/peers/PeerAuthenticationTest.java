@@ -66,12 +66,11 @@ final class PeerAuthenticationTest {
 
     member(2, Secrets.NONE).start();
 
-    until(
-        () -> {
-          LogPage page = one.fetchLog(2, QUESTION);
-          assertThat(page).isInstanceOf(LogPage.Unanswered.class);
-          return page.toString().contains("has reconnected");
-        });
+    until(() -> {
+      LogPage page = one.fetchLog(2, QUESTION);
+      assertThat(page).isInstanceOf(LogPage.Unanswered.class);
+      return page.toString().contains("has reconnected");
+    });
   }
 
   @Test
@@ -256,9 +255,8 @@ final class PeerAuthenticationTest {
   private Outcome<Bytes> join(TestLink joiner) throws Exception {
     long timeoutNanos = TestLink.PATIENCE_SECONDS * 1_000_000_000;
     Bytes request = Bytes.wrap(new byte[1]);
-    return joiner.await(
-        (Consumer<Outcome<Bytes>> answer) ->
-            joiner.transport.join(address(ports.get(1)), request, timeoutNanos, answer));
+    return joiner.await((Consumer<Outcome<Bytes>> answer) ->
+        joiner.transport.join(address(ports.get(1)), request, timeoutNanos, answer));
   }
 
   private static @Nullable String authEnableRefusal(TestLink node) throws Exception {

@@ -320,9 +320,8 @@ class SnapshotTransferTest {
 
   private CompletableFuture<Delivery> deliver(Source source, long term) {
     CompletableFuture<Delivery> done = new CompletableFuture<>();
-    one.loop.execute(
-        () ->
-            one.transport.sendSnapshot(new NodeId(2), term, file(source), source, done::complete));
+    one.loop.execute(() ->
+        one.transport.sendSnapshot(new NodeId(2), term, file(source), source, done::complete));
     return done;
   }
 

@@ -74,18 +74,17 @@ class ThinLinkTest {
   private int thinLinkTo(int port) throws IOException {
     ServerSocket relay = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
     nodes.closeLater(relay);
-    inBackground(
-        () -> {
-          try (Socket near = relay.accept();
-              Socket far = new Socket(relay.getInetAddress(), port)) {
-            inBackground(() -> far.getInputStream().transferTo(near.getOutputStream()));
-            byte[] piece = new byte[8 << 10];
-            for (int size; (size = near.getInputStream().read(piece)) > 0; ) {
-              far.getOutputStream().write(piece, 0, size);
-              LockSupport.parkNanos(PIECE_NANOS * size / piece.length);
-            }
-          }
-        });
+    inBackground(() -> {
+      try (Socket near = relay.accept();
+          Socket far = new Socket(relay.getInetAddress(), port)) {
+        inBackground(() -> far.getInputStream().transferTo(near.getOutputStream()));
+        byte[] piece = new byte[8 << 10];
+        for (int size; (size = near.getInputStream().read(piece)) > 0; ) {
+          far.getOutputStream().write(piece, 0, size);
+          LockSupport.parkNanos(PIECE_NANOS * size / piece.length);
+        }
+      }
+    });
     return relay.getLocalPort();
   }
 
@@ -95,14 +94,13 @@ class ThinLinkTest {
 
   private static void inBackground(Transfer transfer) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                transfer.run();
-              } catch (IOException closed) {
-                // One side has closed its socket, which ends the relay.
-              }
-            });
+        new Thread(() -> {
+          try {
+            transfer.run();
+          } catch (IOException closed) {
+            // One side has closed its socket, which ends the relay.
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }

@@ -98,10 +98,8 @@ final class ClusterSettingsTest {
       LogEntry entry =
           new EntryCodec().encode(new LogPosition(1, 1), EntryKind.SETTINGS, Bytes.wrap(newer));
 
-      assertThatThrownBy(
-              () ->
-                  ClusterSettings.check(
-                      new KvStateMachine(), List.of(entry), config, warnings::add))
+      assertThatThrownBy(() ->
+              ClusterSettings.check(new KvStateMachine(), List.of(entry), config, warnings::add))
           .isInstanceOfSatisfying(
               StorageFailure.class,
               failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.NEWER_FORMAT))

@@ -45,11 +45,10 @@ class OptionParserTest {
                 config(node + "--audit-prefix a/ --audit-prefix b/"),
                 config(node, variable),
                 config(node, Map.of("KV_CONFIG", file.toString()))))
-        .allSatisfy(
-            config ->
-                assertThat(config.auditPrefixes())
-                    .map(Object::toString)
-                    .containsExactlyInAnyOrder("[a/, a0)", "[b/, b0)"));
+        .allSatisfy(config ->
+            assertThat(config.auditPrefixes())
+                .map(Object::toString)
+                .containsExactlyInAnyOrder("[a/, a0)", "[b/, b0)"));
     assertThatThrownBy(() -> config(node + "--audit-prefix="))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--audit-prefix");
@@ -246,12 +245,10 @@ class OptionParserTest {
 
     assertThat(help).containsSubsequence("Members:", "--join=", "Security:", "--tls-ca=");
     assertThat(OptionParser.model().getCommandSpec().options())
-        .allSatisfy(
-            option ->
-                assertThat(help.lines())
-                    .filteredOn(
-                        line -> line.matches(".{6}" + option.longestName() + "(=|\\[|  ).*"))
-                    .hasSize(1));
+        .allSatisfy(option ->
+            assertThat(help.lines())
+                .filteredOn(line -> line.matches(".{6}" + option.longestName() + "(=|\\[|  ).*"))
+                .hasSize(1));
   }
 
   /** A terminal would wrap longer lines a second time. */

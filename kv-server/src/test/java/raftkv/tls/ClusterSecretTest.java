@@ -41,7 +41,8 @@ final class ClusterSecretTest {
   @Test
   void encodingDoesNotChangeTheSecrets() throws Exception {
     for (String encoding : List.of("UTF-8", "UTF-16LE", "UTF-16BE")) {
-      byte[] twoFiles = ("\ufeff" + NEW + "\r\n\ufeff" + OLD + "\r\n").getBytes(Charset.forName(encoding));
+      byte[] twoFiles =
+          ("\ufeff" + NEW + "\r\n\ufeff" + OLD + "\r\n").getBytes(Charset.forName(encoding));
       ClusterSecret both = ClusterSecret.read(Files.write(directory.resolve("both"), twoFiles));
 
       assertThat(both.sign(MESSAGE)).isEqualTo(read(NEW).sign(MESSAGE));

@@ -8,8 +8,8 @@ import static raftkv.tls.ExternalCa.hex;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -110,7 +110,10 @@ final class PemTest {
     for (String encoding : List.of("UTF-16", "UTF-16LE", "x-UTF-16LE-BOM")) {
       for (String ofLeaf : List.of(encoding, "US-ASCII")) {
         Files.write(file(), leaf.getBytes(Charset.forName(ofLeaf)));
-        Pem pem = Pem.read(Files.write(file(), rest.getBytes(Charset.forName(encoding)), StandardOpenOption.APPEND));
+        Pem pem =
+            Pem.read(
+                Files.write(
+                    file(), rest.getBytes(Charset.forName(encoding)), StandardOpenOption.APPEND));
 
         assertThat(pem.certificates()).isEqualTo(EC.chain());
         assertThat(pem.privateKey()).isEqualTo(EC.key());

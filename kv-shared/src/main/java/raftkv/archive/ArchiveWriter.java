@@ -135,20 +135,19 @@ public final class ArchiveWriter implements AutoCloseable {
   public Block entriesBetween(Segment segment, long afterIndex, long lastIndex) throws IOException {
     ByteString.Output entries = ByteString.newOutput();
     Mark[] mark = {new Mark(lastIndex, "", 0)};
-    segment.read(
-        block -> {
-          ByteBuffer bytes = block.entries().asReadOnlyByteBuffer().slice();
-          for (long index = block.previousIndex() + 1; bytes.hasRemaining(); index++) {
-            int start = bytes.position();
-            bytes.position(start + Block.nextEntryBytes(bytes));
-            if (afterIndex < index && index <= lastIndex) {
-              block.entries().substring(start, bytes.position()).writeTo(entries);
-            }
-          }
-          if (block.mark().index() == lastIndex && !block.mark().stateHash().isEmpty()) {
-            mark[0] = block.mark();
-          }
-        });
+    segment.read(block -> {
+      ByteBuffer bytes = block.entries().asReadOnlyByteBuffer().slice();
+      for (long index = block.previousIndex() + 1; bytes.hasRemaining(); index++) {
+        int start = bytes.position();
+        bytes.position(start + Block.nextEntryBytes(bytes));
+        if (afterIndex < index && index <= lastIndex) {
+          block.entries().substring(start, bytes.position()).writeTo(entries);
+        }
+      }
+      if (block.mark().index() == lastIndex && !block.mark().stateHash().isEmpty()) {
+        mark[0] = block.mark();
+      }
+    });
     return new Block(entries.toByteString(), mark[0]);
   }
 

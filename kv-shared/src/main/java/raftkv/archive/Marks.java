@@ -120,13 +120,12 @@ final class Marks {
   private void read(Segment segment, long fromIndex, Consumer<Mark> marks) throws IOException {
     long first = Math.max(fromIndex, startOf(segment));
     current(segment)
-        .read(
-            block -> {
-              Mark mark = block.mark();
-              if (mark.hasTime() && mark.index() >= first && mark.index() <= segment.lastIndex()) {
-                marks.accept(mark);
-              }
-            });
+        .read(block -> {
+          Mark mark = block.mark();
+          if (mark.hasTime() && mark.index() >= first && mark.index() <= segment.lastIndex()) {
+            marks.accept(mark);
+          }
+        });
   }
 
   private Segment current(Segment segment) throws IOException {

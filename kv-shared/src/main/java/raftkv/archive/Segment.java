@@ -103,12 +103,11 @@ public record Segment(
   /** Checks the whole file, and returns its last mark that has a time, and a lower index. */
   public @Nullable Mark lastTimeMarkBefore(long index) throws IOException {
     @Nullable Mark[] last = {null};
-    read(
-        block -> {
-          if (block.mark().hasTime() && block.mark().index() < index) {
-            last[0] = block.mark();
-          }
-        });
+    read(block -> {
+      if (block.mark().hasTime() && block.mark().index() < index) {
+        last[0] = block.mark();
+      }
+    });
     return last[0];
   }
 

@@ -188,12 +188,11 @@ public final class Contents {
     Holdings held = new Holdings();
     long base = readable.newestBaseIndex();
     cold.sizes()
-        .forEach(
-            (name, size) -> {
-              if (name.lastIndex() <= base) {
-                held.add(name, size);
-              }
-            });
+        .forEach((name, size) -> {
+          if (name.lastIndex() <= base) {
+            held.add(name, size);
+          }
+        });
     readable.sizes().forEach(held::add);
     held.addLogBefore(Long.MAX_VALUE, readable);
     return held;

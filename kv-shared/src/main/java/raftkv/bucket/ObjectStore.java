@@ -134,11 +134,10 @@ public interface ObjectStore {
         new URLClassLoader(jars.toArray(URL[]::new), ObjectStore.class.getClassLoader());
     return ServiceLoader.load(Provider.class, loader)
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IOException(
-                    ("the S3 client is missing from " + installed)
-                        + "; in a source tree, run 'mvn -B -DskipTests package'"))
+        .orElseThrow(() ->
+            new IOException(
+                ("the S3 client is missing from " + installed)
+                    + "; in a source tree, run 'mvn -B -DskipTests package'"))
         .open();
   }
 }

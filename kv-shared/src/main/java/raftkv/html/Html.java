@@ -105,18 +105,17 @@ public final class Html {
     // Browsers drop the first line break in these elements.
     open(element, style, attributes).page.append('\n');
     text.codePoints()
-        .forEach(
-            c -> {
-              switch (c) {
-                case '&' -> page.append("&amp;");
-                case '<' -> page.append("&lt;");
-                default -> page.appendCodePoint(c);
-              }
-              if (page.length() >= CHUNK_CHARS) {
-                chunks.add(page.toString());
-                page.setLength(0);
-              }
-            });
+        .forEach(c -> {
+          switch (c) {
+            case '&' -> page.append("&amp;");
+            case '<' -> page.append("&lt;");
+            default -> page.appendCodePoint(c);
+          }
+          if (page.length() >= CHUNK_CHARS) {
+            chunks.add(page.toString());
+            page.setLength(0);
+          }
+        });
     return end();
   }
 
@@ -175,23 +174,22 @@ public final class Html {
   private static String escape(String raw) {
     StringBuilder safe = new StringBuilder();
     raw.codePoints()
-        .forEach(
-            c -> {
-              switch (c) {
-                case '&' -> safe.append("&amp;");
-                case '<' -> safe.append("&lt;");
-                case '>' -> safe.append("&gt;");
-                case '"' -> safe.append("&quot;");
-                case '\'' -> safe.append("&#39;");
-                default -> {
-                  if (isInvisible(c)) {
-                    safe.append(String.format("\\u{%x}", c));
-                  } else {
-                    safe.appendCodePoint(c);
-                  }
-                }
+        .forEach(c -> {
+          switch (c) {
+            case '&' -> safe.append("&amp;");
+            case '<' -> safe.append("&lt;");
+            case '>' -> safe.append("&gt;");
+            case '"' -> safe.append("&quot;");
+            case '\'' -> safe.append("&#39;");
+            default -> {
+              if (isInvisible(c)) {
+                safe.append(String.format("\\u{%x}", c));
+              } else {
+                safe.appendCodePoint(c);
               }
-            });
+            }
+          }
+        });
     return safe.toString();
   }
 

@@ -144,11 +144,10 @@ final class ConfigImport
     }
     event
         .getSpringApplication()
-        .addInitializers(
-            context -> {
-              log.switchTo(ConfigImport.class);
-              fill(context.getEnvironment(), log);
-            });
+        .addInitializers(context -> {
+          log.switchTo(ConfigImport.class);
+          fill(context.getEnvironment(), log);
+        });
   }
 
   /**

@@ -246,14 +246,13 @@ final class ConfigRefresher implements SmartLifecycle, DisposableBean {
      */
     private void refresh(Map<String, KvCache> caches) {
       Map<String, CacheView> views = new HashMap<>();
-      caches.forEach(
-          (prefix, cache) -> {
-            KvException failure = cache.failure();
-            if (failure != null) {
-              throw failure;
-            }
-            views.put(prefix, cache.view());
-          });
+      caches.forEach((prefix, cache) -> {
+        KvException failure = cache.failure();
+        if (failure != null) {
+          throw failure;
+        }
+        views.put(prefix, cache.view());
+      });
       long index = views.values().stream().mapToLong(CacheView::index).max().orElseThrow();
       List<ImportedKeys> next =
           applied.stream().map(s -> s.read(prefix -> at(index, prefix, views))).toList();

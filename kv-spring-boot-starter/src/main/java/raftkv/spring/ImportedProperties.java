@@ -52,11 +52,10 @@ final class ImportedProperties {
   }
 
   private static Stream<PropertySource<?>> leaves(Stream<PropertySource<?>> sources) {
-    return sources.flatMap(
-        source ->
-            source instanceof CompositePropertySource composite
-                ? leaves(composite.getPropertySources().stream())
-                : Stream.<PropertySource<?>>of(source));
+    return sources.flatMap(source ->
+        source instanceof CompositePropertySource composite
+            ? leaves(composite.getPropertySources().stream())
+            : Stream.<PropertySource<?>>of(source));
   }
 
   /** Throws if a library has replaced an import's source with one that would hide changes. */

@@ -85,12 +85,11 @@ final class ConfigImportTest {
   private static void onChange(
       ConfigurableApplicationContext context, Consumer<ConfigChangedEvent> listener) {
     context.addApplicationListener(
-        ApplicationListener.<Object>forPayload(
-            payload -> {
-              if (payload instanceof ConfigChangedEvent event) {
-                listener.accept(event);
-              }
-            }));
+        ApplicationListener.<Object>forPayload(payload -> {
+          if (payload instanceof ConfigChangedEvent event) {
+            listener.accept(event);
+          }
+        }));
   }
 
   private static <T> Supplier<T> bind(ConfigurableApplicationContext context, Class<T> type) {
@@ -205,11 +204,10 @@ final class ConfigImportTest {
         .withUserConfiguration(Applications.Empty.class)
         .withPropertyValues(IMPORT, "raftkv.timeout=60s", "raftkv.config.refresh=false")
         .withPropertyValues("raftkv.endpoints=" + cluster.endpoint(1))
-        .run(
-            context -> {
-              assertThat(bind(context, Pool.class).get().minSize()).isEqualTo(2);
-              assertThat(context.getBean(ConfigRefresher.class).isRunning()).isFalse();
-            });
+        .run(context -> {
+          assertThat(bind(context, Pool.class).get().minSize()).isEqualTo(2);
+          assertThat(context.getBean(ConfigRefresher.class).isRunning()).isFalse();
+        });
   }
 
   @Test

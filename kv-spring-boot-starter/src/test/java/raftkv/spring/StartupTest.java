@@ -50,12 +50,11 @@ final class StartupTest {
     Set<Thread> earlier = Applications.threads();
     int from = output.getOut().length();
     assertThatThrownBy(() -> application().run(arguments).close())
-        .satisfies(
-            thrown -> {
-              for (Throwable each = thrown; each != null; each = each.getCause()) {
-                assertThat(each.toString()).doesNotContain(SECRET);
-              }
-            });
+        .satisfies(thrown -> {
+          for (Throwable each = thrown; each != null; each = each.getCause()) {
+            assertThat(each.toString()).doesNotContain(SECRET);
+          }
+        });
     Applications.awaitNoThreadsBut(earlier);
     assertThat(output.getAll()).doesNotContain(SECRET);
     String printed = output.getOut().substring(from);
@@ -181,11 +180,8 @@ final class StartupTest {
           new ApplicationContextRunner()
               .withBean("own", KvClient.class, own)
               .withUserConfiguration(Applications.Empty.class);
-      runner.run(
-          context ->
-              assertThat(context)
-                  .hasSingleBean(KvClient.class)
-                  .hasSingleBean(HealthIndicator.class));
+      runner.run(context ->
+          assertThat(context).hasSingleBean(KvClient.class).hasSingleBean(HealthIndicator.class));
       for (ApplicationContextRunner other :
           List.of(
               runner.withBean("second", KvClient.class, own),
@@ -217,11 +213,10 @@ final class StartupTest {
     Permission read = Permission.of(Permission.Access.READ, KeyRange.prefix("config/app/"));
     try (KvCluster cluster =
         KvCluster.builder()
-            .client(
-                config ->
-                    KvClient.builder(config.withTimeout(Duration.ofSeconds(60)))
-                        .credentials("root", "pw")
-                        .connect())
+            .client(config ->
+                KvClient.builder(config.withTimeout(Duration.ofSeconds(60)))
+                    .credentials("root", "pw")
+                    .connect())
             .start()) {
       AuthCalls auth = enableAuthentication(cluster.client(), read);
       String user = "raftkv.username=web";

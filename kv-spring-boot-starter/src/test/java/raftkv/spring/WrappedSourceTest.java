@@ -46,11 +46,10 @@ final class WrappedSourceTest {
   private static ConfigurableApplicationContext start(
       UnaryOperator<PropertySource<?>> library, boolean refresh) {
     SpringApplication application = application();
-    application.addInitializers(
-        context -> {
-          MutablePropertySources sources = context.getEnvironment().getPropertySources();
-          sources.replace(NAME, library.apply(sources.get(NAME)));
-        });
+    application.addInitializers(context -> {
+      MutablePropertySources sources = context.getEnvironment().getPropertySources();
+      sources.replace(NAME, library.apply(sources.get(NAME)));
+    });
     return application.run(
         arguments(
             KV.cluster(), "spring.config.import=" + NAME, "raftkv.config.refresh=" + refresh));

@@ -81,12 +81,11 @@ final class FreshJvmTest {
       Awaitility.await()
           .pollInSameThread()
           .atMost(Duration.ofMinutes(2))
-          .untilAsserted(
-              () -> {
-                assertThat(threads()).noneMatch(name -> name.startsWith("kv-"));
-                assertThat(threads()).hasSizeLessThan(threads + clusters / 2);
-                assertThat(descriptors()).isLessThan(descriptors + clusters / 2);
-              });
+          .untilAsserted(() -> {
+            assertThat(threads()).noneMatch(name -> name.startsWith("kv-"));
+            assertThat(threads()).hasSizeLessThan(threads + clusters / 2);
+            assertThat(descriptors()).isLessThan(descriptors + clusters / 2);
+          });
       assertThat(Thread.getDefaultUncaughtExceptionHandler()).isNull();
       assertThat(System.getProperty("java.util.logging.manager")).isNull();
       System.out.printf(

@@ -114,11 +114,10 @@ final class KvClusterExtensionTest {
   void failureOfANodeFailsTheTestThatRan() {
     assertThat(run(Failing.class).getFailures())
         .singleElement()
-        .satisfies(
-            failure -> {
-              assertThat(failure.getTestIdentifier().isTest()).isTrue();
-              assertThat(failure.getException()).hasRootCauseMessage("planted");
-            });
+        .satisfies(failure -> {
+          assertThat(failure.getTestIdentifier().isTest()).isTrue();
+          assertThat(failure.getException()).hasRootCauseMessage("planted");
+        });
   }
 
   @ExtendWith(KvClusterExtension.class)

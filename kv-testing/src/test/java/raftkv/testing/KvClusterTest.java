@@ -91,10 +91,8 @@ final class KvClusterTest {
       ClusterNode node = cluster.running().get(1);
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
-          .until(
-              () ->
-                  node.embedded().status().get().store().maxIndexBytes()
-                      == MemoryPlan.index(64 << 20));
+          .until(() ->
+              node.embedded().status().get().store().maxIndexBytes() == MemoryPlan.index(64 << 20));
 
       String large = "v".repeat(1 << 20);
       for (int i = 0; i < 6; i++) {
@@ -147,10 +145,9 @@ final class KvClusterTest {
         .get(1)
         .embedded()
         .requests()
-        .status(
-            status -> {
-              throw bug;
-            });
+        .status(status -> {
+          throw bug;
+        });
     Awaitility.await().atMost(Duration.ofSeconds(60)).until(() -> !cluster.isRunning(1));
     return bug;
   }

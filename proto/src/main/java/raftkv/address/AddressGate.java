@@ -116,12 +116,11 @@ public final class AddressGate {
   }
 
   private CompletableFuture<Void> openIf(CompletableFuture<Boolean> evidence) {
-    return evidence.thenAccept(
-        holds -> {
-          if (holds) {
-            loop.execute(() -> decide(Status.OK));
-          }
-        });
+    return evidence.thenAccept(holds -> {
+      if (holds) {
+        loop.execute(() -> decide(Status.OK));
+      }
+    });
   }
 
   private void refuseUnlessOpen(InetAddress remote) {

@@ -189,9 +189,8 @@ public final class NodeResolver extends NameResolverProvider {
       var addresses = gate == null ? lookup.result() : freshOrRemembered(lookup, gate);
       gate = null;
       var unused =
-          addresses.whenComplete(
-              (found, failure) ->
-                  args.getSynchronizationContext().execute(() -> tell(resultOf(found, failure))));
+          addresses.whenComplete((found, failure) ->
+              args.getSynchronizationContext().execute(() -> tell(resultOf(found, failure))));
     }
 
     private CompletableFuture<List<InetAddress>> freshOrRemembered(
@@ -205,13 +204,12 @@ public final class NodeResolver extends NameResolverProvider {
                 .schedule(
                     () -> fallsBack.complete(true), LOOKUP_WAIT_MILLIS, TimeUnit.MILLISECONDS);
       }
-      return fallsBack.thenCompose(
-          areRemembered -> {
-            guard.onResolved(lookup.result(), areRemembered);
-            return areRemembered
-                ? CompletableFuture.completedFuture(lookup.lastGood())
-                : lookup.result();
-          });
+      return fallsBack.thenCompose(areRemembered -> {
+        guard.onResolved(lookup.result(), areRemembered);
+        return areRemembered
+            ? CompletableFuture.completedFuture(lookup.lastGood())
+            : lookup.result();
+      });
     }
 
     private void tell(ResolutionResult found) {

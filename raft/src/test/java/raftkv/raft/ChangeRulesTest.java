@@ -28,10 +28,8 @@ class ChangeRulesTest {
 
   private ChangeResult ask(MemberChange change) {
     AtomicReference<ChangeResult> result = new AtomicReference<>();
-    leader.turn(
-        core ->
-            result.set(
-                core.changeMembers(change, OptionalLong.empty(), addresses, Progress.NEVER)));
+    leader.turn(core ->
+        result.set(core.changeMembers(change, OptionalLong.empty(), addresses, Progress.NEVER)));
     return result.get();
   }
 

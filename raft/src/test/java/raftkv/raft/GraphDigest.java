@@ -152,9 +152,8 @@ final class GraphDigest {
         type,
         t -> {
           List<Field> fields = new ArrayList<>(GraphCopier.fieldsOf(t));
-          fields.removeIf(
-              field ->
-                  LEFT_OUT_NAMES.contains(field.getName()) || field.getName().endsWith("Nanos"));
+          fields.removeIf(field ->
+              LEFT_OUT_NAMES.contains(field.getName()) || field.getName().endsWith("Nanos"));
           return fields;
         });
   }

@@ -42,18 +42,16 @@ class RollCallTest {
   private void hear(int from, long match, Abilities abilities) {
     RaftMessage reply =
         new RaftMessage.AppendEntriesReply(match, round, null, PaperNode.identity(from), abilities);
-    leader.turn(
-        core -> {
-          core.peerReachedAt(id(from), TestNode.addressOf(id(from)));
-          core.step(new Envelope(id(from), id(1), core.term(), reply));
-        });
+    leader.turn(core -> {
+      core.peerReachedAt(id(from), TestNode.addressOf(id(from)));
+      core.step(new Envelope(id(from), id(1), core.term(), reply));
+    });
   }
 
   private ChangeResult ask(MemberChange change) {
     AtomicReference<ChangeResult> result = new AtomicReference<>();
-    leader.turn(
-        core ->
-            result.set(core.changeMembers(change, OptionalLong.empty(), ADDRESSES, arrivalNanos)));
+    leader.turn(core ->
+        result.set(core.changeMembers(change, OptionalLong.empty(), ADDRESSES, arrivalNanos)));
     return result.get();
   }
 

@@ -179,19 +179,17 @@ class Section53ReplicationTest {
     node.propose("alone");
     assertThat(node.last(2, RaftMessage.AppendEntries.class).answerMayWait()).isTrue();
 
-    node.turn(
-        core -> {
-          core.propose(TestFormat.bytes("with a read"));
-          core.confirmRead(1);
-        });
+    node.turn(core -> {
+      core.propose(TestFormat.bytes("with a read"));
+      core.confirmRead(1);
+    });
     assertAnswerIsWanted(node.last(2, RaftMessage.AppendEntries.class));
 
-    node.turn(
-        core -> {
-          core.tick(core.nextDeadlineNanos());
-          core.propose(TestFormat.bytes("with a heartbeat"));
-          core.expireTimers();
-        });
+    node.turn(core -> {
+      core.tick(core.nextDeadlineNanos());
+      core.propose(TestFormat.bytes("with a heartbeat"));
+      core.expireTimers();
+    });
     assertAnswerIsWanted(node.last(2, RaftMessage.AppendEntries.class));
   }
 

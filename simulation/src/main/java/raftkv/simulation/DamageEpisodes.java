@@ -301,10 +301,8 @@ final class DamageEpisodes {
     /** The keys of which no disk has an intact value now. */
     SortedSet<String> lostKeys() {
       SortedSet<String> lost = new TreeSet<>(intact.keySet());
-      lost.removeIf(
-          key ->
-              Objects.requireNonNull(intact.get(key)).stream()
-                  .anyMatch(BooleanSupplier::getAsBoolean));
+      lost.removeIf(key ->
+          Objects.requireNonNull(intact.get(key)).stream().anyMatch(BooleanSupplier::getAsBoolean));
       return lost;
     }
   }

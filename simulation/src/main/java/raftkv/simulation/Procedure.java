@@ -24,11 +24,10 @@ final class Procedure {
 
   /** Adds a step that is done at once. */
   Procedure then(Runnable action) {
-    return until(
-        () -> {
-          action.run();
-          return true;
-        });
+    return until(() -> {
+      action.run();
+      return true;
+    });
   }
 
   /** Adds a step that is polled until it returns true. */

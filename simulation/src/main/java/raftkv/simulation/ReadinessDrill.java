@@ -147,17 +147,16 @@ final class ReadinessDrill {
   private void observe(SimNode node) {
     world.readProbe().read(node.id(), () -> lastReadNanos.put(node.id(), now()));
     Objects.requireNonNull(node.requests())
-        .status(
-            status -> {
-              if (!status.isReady()) {
-                lastUnreadyNanos.put(node.id(), now());
-              } else if (hasFailedReads(node)
-                  && now() - lastUnreadyNanos.getOrDefault(node.id(), startNanos) > CONFIRM_NANOS
-                  && status.uptimeNanos() > ALLOWED_NANOS) {
-                throw LivenessFailure.violated(
-                    world, "node " + node.id() + " is ready, but its reads fail");
-              }
-            });
+        .status(status -> {
+          if (!status.isReady()) {
+            lastUnreadyNanos.put(node.id(), now());
+          } else if (hasFailedReads(node)
+              && now() - lastUnreadyNanos.getOrDefault(node.id(), startNanos) > CONFIRM_NANOS
+              && status.uptimeNanos() > ALLOWED_NANOS) {
+            throw LivenessFailure.violated(
+                world, "node " + node.id() + " is ready, but its reads fail");
+          }
+        });
   }
 
   private boolean hasFailedReads(SimNode node) {

@@ -112,13 +112,12 @@ final class Runbooks {
     boolean leads = world.checker().leader() == node.id().value();
     return new Procedure("remove", node)
         .until(request)
-        .then(
-            () -> {
-              if (!current().isMember(node.id())) {
-                world.eventCounts().count(EventCounts.Kind.LEADER_REMOVED, leads ? 1 : 0);
-                retire(node);
-              }
-            });
+        .then(() -> {
+          if (!current().isMember(node.id())) {
+            world.eventCounts().count(EventCounts.Kind.LEADER_REMOVED, leads ? 1 : 0);
+            retire(node);
+          }
+        });
   }
 
   /** A removed node is switched off, restarted on an empty volume, or left running. */
@@ -178,15 +177,14 @@ final class Runbooks {
     SimNode node = replacement.subject();
     return replacement
         .until(pause(2_000))
-        .then(
-            () -> {
-              if (node.disk().hasOldVolume() && world.hasFaults()) {
-                world.eventCounts().count(EventCounts.Kind.REPLACED_NODE_RETURNED);
-                world.switchOff(node);
-                world.remount(node);
-                world.switchOn(node, old);
-              }
-            })
+        .then(() -> {
+          if (node.disk().hasOldVolume() && world.hasFaults()) {
+            world.eventCounts().count(EventCounts.Kind.REPLACED_NODE_RETURNED);
+            world.switchOff(node);
+            world.remount(node);
+            world.switchOn(node, old);
+          }
+        })
         .until(pause(5_000))
         .then(() -> world.switchOff(node))
         .then(() -> world.switchOn(node, successor));

@@ -93,13 +93,12 @@ public final class Applications implements Commands {
 
   private void repeat(String name, String what, Callable<Object> call) {
     Thread loop =
-        new Thread(
-            () -> {
-              while (!isFinishing) {
-                attempt(name, what, call);
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMillis));
-              }
-            });
+        new Thread(() -> {
+          while (!isFinishing) {
+            attempt(name, what, call);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(pauseMillis));
+          }
+        });
     loops.add(loop);
     loop.start();
   }

@@ -121,15 +121,14 @@ public final class Crowd implements Commands {
   private void call(AsyncKv client, int second, int attempts) {
     var _ =
         putOrGet(client)
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure != null && attempts > 1) {
-                    call(client, second, attempts - 1);
-                  } else {
-                    served.addAndGet(second, failure == null ? 1 : 0);
-                    calls.release();
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure != null && attempts > 1) {
+                call(client, second, attempts - 1);
+              } else {
+                served.addAndGet(second, failure == null ? 1 : 0);
+                calls.release();
+              }
+            });
   }
 
   private void callQuietly(AsyncKv client) {

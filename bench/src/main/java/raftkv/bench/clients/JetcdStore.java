@@ -30,11 +30,10 @@ final class JetcdStore implements Store {
     if (certificates != null) {
       builder
           .authority("localhost")
-          .sslContext(
-              tls ->
-                  tls.trustManager(new File(certificates, "ca.crt"))
-                      .keyManager(
-                          new File(certificates, "tls.crt"), new File(certificates, "tls.key")));
+          .sslContext(tls ->
+              tls.trustManager(new File(certificates, "ca.crt"))
+                  .keyManager(
+                      new File(certificates, "tls.crt"), new File(certificates, "tls.key")));
     }
     client = builder.build();
   }

@@ -89,14 +89,13 @@ final class ConnectionPool implements AutoCloseable {
               .channelFactory((ChannelFactory<Channel>) () -> channel)
               .handler(this)
               .connect(address.host(), address.port())
-              .addListener(
-                  connected -> {
-                    if (connected.isSuccess()) {
-                      send(request);
-                    } else {
-                      finish("", new Failure("no connection"));
-                    }
-                  });
+              .addListener(connected -> {
+                if (connected.isSuccess()) {
+                  send(request);
+                } else {
+                  finish("", new Failure("no connection"));
+                }
+              });
     }
 
     void send(String request) {

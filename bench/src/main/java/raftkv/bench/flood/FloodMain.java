@@ -122,13 +122,12 @@ public final class FloodMain implements Callable<Integer> {
   private static CompletableFuture<Status.Code> store(Sender sender, List<String> keys) {
     CompletableFuture<Status.Code> done = new CompletableFuture<>();
     sender.send(new Transaction(keys, List.of()), done::complete);
-    return done.thenApply(
-        code -> {
-          if (code != Status.Code.OK) {
-            throw new IllegalStateException("cannot fill the store: " + code);
-          }
-          return code;
-        });
+    return done.thenApply(code -> {
+      if (code != Status.Code.OK) {
+        throw new IllegalStateException("cannot fill the store: " + code);
+      }
+      return code;
+    });
   }
 
   private void measure(Protocol protocol, LocalNodes nodes, int keys)

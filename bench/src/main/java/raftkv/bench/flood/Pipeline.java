@@ -86,13 +86,12 @@ final class Pipeline extends ClientCall.Listener<PipelineResponse> {
 
   @Override
   public void onClose(Status status, Metadata trailers) {
-    loop.execute(
-        () -> {
-          stream = null;
-          unsent.clear();
-          List<Consumer<Status.Code>> lost = List.copyOf(waiting.values());
-          waiting.clear();
-          lost.forEach(done -> done.accept(Status.Code.UNAVAILABLE));
-        });
+    loop.execute(() -> {
+      stream = null;
+      unsent.clear();
+      List<Consumer<Status.Code>> lost = List.copyOf(waiting.values());
+      waiting.clear();
+      lost.forEach(done -> done.accept(Status.Code.UNAVAILABLE));
+    });
   }
 }

@@ -63,10 +63,9 @@ public final class Sender implements AutoCloseable {
       Consumer<Status.Code> done) {
     var _ =
         Unary.send(channel, method, request, TIMEOUT_SECONDS)
-            .whenComplete(
-                (response, thrown) ->
-                    done.accept(
-                        thrown == null ? Status.Code.OK : Status.fromThrowable(thrown).getCode()));
+            .whenComplete((response, thrown) ->
+                done.accept(
+                    thrown == null ? Status.Code.OK : Status.fromThrowable(thrown).getCode()));
   }
 
   private void post(Transaction txn, Consumer<Status.Code> done) {

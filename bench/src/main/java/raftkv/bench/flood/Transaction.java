@@ -24,9 +24,8 @@ public record Transaction(List<String> puts, List<String> gets) {
     var txn = raftkv.proto.etcd.TxnRequest.newBuilder();
     puts.forEach(
         key -> txn.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8(key)));
-    gets.forEach(
-        key ->
-            txn.addSuccessBuilder().getRequestRangeBuilder().setKey(ByteString.copyFromUtf8(key)));
+    gets.forEach(key ->
+        txn.addSuccessBuilder().getRequestRangeBuilder().setKey(ByteString.copyFromUtf8(key)));
     return txn.build();
   }
 

@@ -52,11 +52,10 @@ public final class Bystander {
     samples.add(
         request
             .get()
-            .handle(
-                (response, failure) ->
-                    new Sample(
-                        (System.nanoTime() - due) / 1e6,
-                        failure == null ? Status.OK : Status.fromThrowable(failure))));
+            .handle((response, failure) ->
+                new Sample(
+                    (System.nanoTime() - due) / 1e6,
+                    failure == null ? Status.OK : Status.fromThrowable(failure))));
     var _ =
         timer.schedule(this::send, due + intervalNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
   }

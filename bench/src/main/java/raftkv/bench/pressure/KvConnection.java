@@ -67,14 +67,13 @@ final class KvConnection implements Connection {
   private CompletableFuture<Integer> listFrom(ListRequest request, int earlierEntries) {
     return calls
         .unary(KvServiceGrpc.getListMethod(), request)
-        .thenCompose(
-            page -> {
-              int entries = earlierEntries + page.getEntriesCount();
-              String token = page.getNextPageToken();
-              return token.isEmpty()
-                  ? CompletableFuture.completedFuture(entries)
-                  : listFrom(request.toBuilder().setPageToken(token).build(), entries);
-            });
+        .thenCompose(page -> {
+          int entries = earlierEntries + page.getEntriesCount();
+          String token = page.getNextPageToken();
+          return token.isEmpty()
+              ? CompletableFuture.completedFuture(entries)
+              : listFrom(request.toBuilder().setPageToken(token).build(), entries);
+        });
   }
 
   @Override

@@ -26,13 +26,12 @@ class ClosedLoopTest {
     AtomicInteger served = new AtomicInteger();
     ClosedLoop.Source stallsOnce =
         ending ->
-            server.execute(
-                () -> {
-                  if (served.incrementAndGet() == 200) {
-                    stall();
-                  }
-                  ending.ended(null);
-                });
+            server.execute(() -> {
+              if (served.incrementAndGet() == 200) {
+                stall();
+              }
+              ending.ended(null);
+            });
 
     Recorder.Result result = ClosedLoop.run(stallsOnce, 4, Limit.ofOperations(1_000));
 

@@ -134,20 +134,18 @@ class OverlappingSyncsTest {
     if (call.code() == ExitCode.DONE) {
       assertThat(states.tailMap(start, true).values())
           .as(story)
-          .anyMatch(
-              state ->
-                  option.equals(" --keep")
-                      ? state.entrySet().containsAll(source.entrySet())
-                      : permanent(state, prefix).equals(source));
+          .anyMatch(state ->
+              option.equals(" --keep")
+                  ? state.entrySet().containsAll(source.entrySet())
+                  : permanent(state, prefix).equals(source));
     }
     states.tailMap(start, false).keySet().stream()
         .filter(index -> !othersWrites.contains(index))
         .findFirst()
-        .ifPresent(
-            first -> {
-              assertThat(RacingCli.undoOf(call)).as(story).endsWith(" --to " + (first - 1));
-              undos.add(new Undo(RacingCli.undoOf(call), prefix, first - 1));
-            });
+        .ifPresent(first -> {
+          assertThat(RacingCli.undoOf(call)).as(story).endsWith(" --to " + (first - 1));
+          undos.add(new Undo(RacingCli.undoOf(call), prefix, first - 1));
+        });
   }
 
   /** Takes a few steps, and returns the indexes at which they wrote. */

@@ -54,11 +54,10 @@ class AccessTest extends SharedBrowser {
             send(delete, form, host, "Origin: http://127.0.0.1:1"));
 
     assertThat(refused)
-        .allSatisfy(
-            response ->
-                assertThat(response)
-                    .startsWith("HTTP/1.1 403")
-                    .doesNotContain("app/a", key.getPath().substring(1, 33)));
+        .allSatisfy(response ->
+            assertThat(response)
+                .startsWith("HTTP/1.1 403")
+                .doesNotContain("app/a", key.getPath().substring(1, 33)));
     assertThat(send(key, null, host)).contains(">\nvisible", "no-store", "default-src 'none'");
     // A second browser uses the link that was printed when the first one was used.
     assertThat(visitor.get(visitor.links.get(1)).rows()).containsExactly("app/");

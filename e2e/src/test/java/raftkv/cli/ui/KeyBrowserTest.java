@@ -284,12 +284,11 @@ class KeyBrowserTest extends SharedBrowser {
     await()
         .pollDelay(Duration.ZERO)
         .atMost(Visitor.PATIENCE)
-        .until(
-            () ->
-                visitor
-                    .get("?prefix=paging/&from=049")
-                    .text()
-                    .contains("049/ 301 keys 4.3 KiB 050 v 1 B"));
+        .until(() ->
+            visitor
+                .get("?prefix=paging/&from=049")
+                .text()
+                .contains("049/ 301 keys 4.3 KiB 050 v 1 B"));
   }
 
   @Test
@@ -353,10 +352,9 @@ class KeyBrowserTest extends SharedBrowser {
     await()
         .pollDelay(Duration.ZERO)
         .atMost(Visitor.PATIENCE)
-        .untilAsserted(
-            () -> {
-              client.put("busy/key", "v");
-              assertThat(visitor.get("clients").text()).contains("on 1 node", "127.0.0.1");
-            });
+        .untilAsserted(() -> {
+          client.put("busy/key", "v");
+          assertThat(visitor.get("clients").text()).contains("on 1 node", "127.0.0.1");
+        });
   }
 }

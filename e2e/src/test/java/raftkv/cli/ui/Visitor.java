@@ -210,11 +210,10 @@ final class Visitor implements AutoCloseable {
       Pattern.compile("<input[^>]*" + field + "|<button[^>]*" + field + "[^>]*>" + button + "<")
           .matcher(form)
           .results()
-          .forEach(
-              found -> {
-                int name = found.group(1) == null ? 3 : 1;
-                fields.put(found.group(name), unescape(found.group(name + 1)));
-              });
+          .forEach(found -> {
+            int name = found.group(1) == null ? 3 : 1;
+            fields.put(found.group(name), unescape(found.group(name + 1)));
+          });
       if (form.contains("<textarea")) {
         fields.put("value", textArea());
       }

@@ -126,10 +126,8 @@ class ArchiveRestoreIT {
 
   private void awaitArchived(long index) {
     eventually("index " + index + " is archived")
-        .until(
-            () ->
-                Archive.isArchive(archive)
-                    && Archive.verify(archive, bytes -> {}).endIndex() >= index);
+        .until(() ->
+            Archive.isArchive(archive) && Archive.verify(archive, bytes -> {}).endIndex() >= index);
   }
 
   private Program kvServer(Object... words) {

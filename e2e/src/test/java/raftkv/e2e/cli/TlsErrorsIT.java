@@ -226,11 +226,8 @@ class TlsErrorsIT {
           CompletableFuture.supplyAsync(
               () -> cli.fail(3, command), task -> new Thread(task, command).start()));
     }
-    errors.forEach(
-        (command, error) ->
-            assertThat(error.join())
-                .as(command)
-                .contains("the node requires a client certificate"));
+    errors.forEach((command, error) ->
+        assertThat(error.join()).as(command).contains("the node requires a client certificate"));
   }
 
   @Test

@@ -193,15 +193,14 @@ class EtcdImportIT {
     GetResponse all =
         get(client.getKVClient().get(PREFIX, GetOption.builder().isPrefix(true).build()));
     return all.getKvs().stream()
-        .map(
-            entry ->
-                List.<Object>of(
-                    entry.getKey(),
-                    entry.getValue(),
-                    entry.getCreateRevision(),
-                    entry.getModRevision(),
-                    entry.getVersion(),
-                    entry.getLease()))
+        .map(entry ->
+            List.<Object>of(
+                entry.getKey(),
+                entry.getValue(),
+                entry.getCreateRevision(),
+                entry.getModRevision(),
+                entry.getVersion(),
+                entry.getLease()))
         .toList();
   }
 

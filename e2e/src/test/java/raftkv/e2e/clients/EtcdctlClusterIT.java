@@ -119,15 +119,14 @@ class EtcdctlClusterIT extends ClustersFixture {
       etcdctl.run("put", "hashed", "1");
       await("equal hashes")
           .atMost(Duration.ofSeconds(60))
-          .until(
-              () ->
-                  etcdctl
-                          .run("endpoint", "hashkv")
-                          .lines()
-                          .map(line -> line.replaceAll(".*, ", ""))
-                          .distinct()
-                          .count()
-                      == 1);
+          .until(() ->
+              etcdctl
+                      .run("endpoint", "hashkv")
+                      .lines()
+                      .map(line -> line.replaceAll(".*, ", ""))
+                      .distinct()
+                      .count()
+                  == 1);
     }
   }
 

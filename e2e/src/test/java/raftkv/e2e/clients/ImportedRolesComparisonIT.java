@@ -194,18 +194,14 @@ class ImportedRolesComparisonIT {
   }
 
   private void assertServesTheRoles(Channel root) {
-    roles.forEach(
-        (name, permissions) ->
-            assertThat(
-                    auth(root)
-                        .roleGet(AuthRoleGetRequest.newBuilder().setRole(name).build())
-                        .getPermList())
-                .map(
-                    served ->
-                        served.toBuilder()
-                            .setUnknownFields(UnknownFieldSet.getDefaultInstance())
-                            .build())
-                .isEqualTo(permissions));
+    roles.forEach((name, permissions) ->
+        assertThat(
+                auth(root)
+                    .roleGet(AuthRoleGetRequest.newBuilder().setRole(name).build())
+                    .getPermList())
+            .map(served ->
+                served.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build())
+            .isEqualTo(permissions));
   }
 
   private void importSnapshot(Path dataDirectory) {

@@ -60,11 +60,10 @@ final class JetcdClient implements EtcdClient {
     try {
       return builder
           .authority("localhost")
-          .sslContext(
-              context ->
-                  context
-                      .trustManager(tls.authority().toFile())
-                      .keyManager(tls.certificate().toFile(), tls.key().toFile()));
+          .sslContext(context ->
+              context
+                  .trustManager(tls.authority().toFile())
+                  .keyManager(tls.certificate().toFile(), tls.key().toFile()));
     } catch (SSLException unusable) {
       throw new UncheckedIOException(unusable);
     }

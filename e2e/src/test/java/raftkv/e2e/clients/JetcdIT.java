@@ -80,86 +80,83 @@ class JetcdIT extends ClustersFixture {
 
   @Test
   void keys() throws Exception {
-    seesTheSame(
-        client -> {
-          List<String> seen = new ArrayList<>();
-          for (String key : List.of("java/b", "java/a", "java/b")) {
-            var put = client.getKVClient().put(bytes(key), bytes("of " + key), PREVIOUS);
-            seen.add("before: " + text(get(put).getPrevKv()));
-          }
-          GetOption newest =
-              GetOption.builder()
-                  .isPrefix(true)
-                  .withSortField(GetOption.SortTarget.MOD)
-                  .withSortOrder(GetOption.SortOrder.DESCEND)
-                  .withLimit(1)
-                  .build();
-          var found = get(client.getKVClient().get(bytes("java/"), newest));
-          seen.add(found.getCount() + " " + found.isMore() + " " + text(found.getKvs().get(0)));
-          DeleteOption all = DeleteOption.builder().isPrefix(true).withPrevKV(true).build();
-          var deleted = get(client.getKVClient().delete(bytes("java/"), all));
-          deleted.getPrevKvs().forEach(entry -> seen.add("deleted " + text(entry)));
-          return seen;
-        });
+    seesTheSame(client -> {
+      List<String> seen = new ArrayList<>();
+      for (String key : List.of("java/b", "java/a", "java/b")) {
+        var put = client.getKVClient().put(bytes(key), bytes("of " + key), PREVIOUS);
+        seen.add("before: " + text(get(put).getPrevKv()));
+      }
+      GetOption newest =
+          GetOption.builder()
+              .isPrefix(true)
+              .withSortField(GetOption.SortTarget.MOD)
+              .withSortOrder(GetOption.SortOrder.DESCEND)
+              .withLimit(1)
+              .build();
+      var found = get(client.getKVClient().get(bytes("java/"), newest));
+      seen.add(found.getCount() + " " + found.isMore() + " " + text(found.getKvs().get(0)));
+      DeleteOption all = DeleteOption.builder().isPrefix(true).withPrevKV(true).build();
+      var deleted = get(client.getKVClient().delete(bytes("java/"), all));
+      deleted.getPrevKvs().forEach(entry -> seen.add("deleted " + text(entry)));
+      return seen;
+    });
   }
 
   @Test
   void transactions() throws Exception {
-    seesTheSame(
-        client -> {
-          List<String> seen = new ArrayList<>();
-          ByteSequence key = bytes("txn/java");
-          for (int i = 0; i < 2; i++) {
-            TxnResponse done =
-                get(
-                    client
-                        .getKVClient()
-                        .txn()
-                        .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.version(0)))
-                        .Then(Op.put(key, bytes("1"), PutOption.DEFAULT))
-                        .Else(
-                            Op.get(key, GetOption.DEFAULT),
-                            Op.txn(
-                                new Cmp[] {new Cmp(key, Cmp.Op.EQUAL, CmpTarget.value(bytes("1")))},
-                                new Op[] {Op.delete(key, DeleteOption.DEFAULT)},
-                                new Op[0]))
-                        .commit());
-            seen.add(done.isSucceeded() + " " + done.getPutResponses().size());
-            done.getGetResponses().forEach(read -> seen.add(text(read.getKvs().get(0))));
-            done.getTxnResponses()
-                .forEach(inner -> seen.add("" + inner.getDeleteResponses().get(0).getDeleted()));
-          }
-          return seen;
-        });
+    seesTheSame(client -> {
+      List<String> seen = new ArrayList<>();
+      ByteSequence key = bytes("txn/java");
+      for (int i = 0; i < 2; i++) {
+        TxnResponse done =
+            get(
+                client
+                    .getKVClient()
+                    .txn()
+                    .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.version(0)))
+                    .Then(Op.put(key, bytes("1"), PutOption.DEFAULT))
+                    .Else(
+                        Op.get(key, GetOption.DEFAULT),
+                        Op.txn(
+                            new Cmp[] {new Cmp(key, Cmp.Op.EQUAL, CmpTarget.value(bytes("1")))},
+                            new Op[] {Op.delete(key, DeleteOption.DEFAULT)},
+                            new Op[0]))
+                    .commit());
+        seen.add(done.isSucceeded() + " " + done.getPutResponses().size());
+        done.getGetResponses().forEach(read -> seen.add(text(read.getKvs().get(0))));
+        done.getTxnResponses()
+            .forEach(inner -> seen.add("" + inner.getDeleteResponses().get(0).getDeleted()));
+      }
+      return seen;
+    });
   }
 
   @Test
   void leaseWithKeepAlive() throws Exception {
-    seesTheSame(
-        client -> {
-          List<String> seen = new ArrayList<>();
-          long lease = get(client.getLeaseClient().grant(8)).getID();
-          ByteSequence key = bytes("leased");
-          PutOption leased = PutOption.builder().withLeaseId(lease).build();
-          get(client.getKVClient().put(key, bytes("1"), leased));
-          List<Long> renewals = new CopyOnWriteArrayList<>();
-          CloseableClient renewing =
-              client
-                  .getLeaseClient()
-                  .keepAlive(lease, collect(renewal -> renewals.add(renewal.getTTL())));
-          // More renewals than a lease lasts without them.
-          await("renewals").atMost(PATIENCE).until(() -> renewals.size() > 4);
-          seen.add("" + renewals.get(0));
-          LeaseOption withKeys = LeaseOption.builder().withAttachedKeys().build();
-          var time = get(client.getLeaseClient().timeToLive(lease, withKeys));
-          seen.add(time.getGrantedTTL() + " " + time.getKeys().get(0).toString(UTF_8));
-          renewing.close();
-          await("the end of the key")
-              .atMost(PATIENCE)
-              .until(() -> get(client.getKVClient().get(key)).getKvs().isEmpty());
-          seen.add("" + get(client.getLeaseClient().timeToLive(lease, withKeys)).getTTL());
-          return seen;
-        });
+    seesTheSame(client -> {
+      List<String> seen = new ArrayList<>();
+      long lease = get(client.getLeaseClient().grant(8)).getID();
+      ByteSequence key = bytes("leased");
+      PutOption leased = PutOption.builder().withLeaseId(lease).build();
+      get(client.getKVClient().put(key, bytes("1"), leased));
+      List<Long> renewals = new CopyOnWriteArrayList<>();
+      CloseableClient renewing =
+          client
+              .getLeaseClient()
+              .keepAlive(lease, collect(renewal -> renewals.add(renewal.getTTL())));
+      // More renewals than a lease lasts without them.
+      await("renewals").atMost(PATIENCE).until(() -> renewals.size() > 4);
+      seen.add("" + renewals.get(0));
+      LeaseOption withKeys = LeaseOption.builder().withAttachedKeys().build();
+      var time = get(client.getLeaseClient().timeToLive(lease, withKeys));
+      seen.add(time.getGrantedTTL() + " " + time.getKeys().get(0).toString(UTF_8));
+      renewing.close();
+      await("the end of the key")
+          .atMost(PATIENCE)
+          .until(() -> get(client.getKVClient().get(key)).getKvs().isEmpty());
+      seen.add("" + get(client.getLeaseClient().timeToLive(lease, withKeys)).getTTL());
+      return seen;
+    });
   }
 
   private static <T> StreamObserver<T> collect(java.util.function.Consumer<T> consumer) {
@@ -179,58 +176,56 @@ class JetcdIT extends ClustersFixture {
 
   @Test
   void lock() throws Exception {
-    seesTheSame(
-        client -> {
-          long first = get(client.getLeaseClient().grant(60)).getID();
-          long second = get(client.getLeaseClient().grant(60)).getID();
-          LockResponse held = get(client.getLockClient().lock(bytes("lock"), first));
-          CompletableFuture<LockResponse> next = client.getLockClient().lock(bytes("lock"), second);
-          GetOption count = GetOption.builder().isPrefix(true).withCountOnly(true).build();
-          await("the second waits")
-              .atMost(PATIENCE)
-              .until(() -> get(client.getKVClient().get(bytes("lock/"), count)).getCount() == 2);
-          List<String> seen = new ArrayList<>();
-          seen.add("second has it: " + next.isDone());
-          seen.add("" + held.getKey().toString(UTF_8).equals("lock/" + Long.toHexString(first)));
-          get(client.getLockClient().unlock(held.getKey()));
-          seen.add("" + get(next).getKey().toString(UTF_8).startsWith("lock/"));
-          get(client.getLeaseClient().revoke(second));
-          return seen;
-        });
+    seesTheSame(client -> {
+      long first = get(client.getLeaseClient().grant(60)).getID();
+      long second = get(client.getLeaseClient().grant(60)).getID();
+      LockResponse held = get(client.getLockClient().lock(bytes("lock"), first));
+      CompletableFuture<LockResponse> next = client.getLockClient().lock(bytes("lock"), second);
+      GetOption count = GetOption.builder().isPrefix(true).withCountOnly(true).build();
+      await("the second waits")
+          .atMost(PATIENCE)
+          .until(() -> get(client.getKVClient().get(bytes("lock/"), count)).getCount() == 2);
+      List<String> seen = new ArrayList<>();
+      seen.add("second has it: " + next.isDone());
+      seen.add("" + held.getKey().toString(UTF_8).equals("lock/" + Long.toHexString(first)));
+      get(client.getLockClient().unlock(held.getKey()));
+      seen.add("" + get(next).getKey().toString(UTF_8).startsWith("lock/"));
+      get(client.getLeaseClient().revoke(second));
+      return seen;
+    });
   }
 
   @Test
   void election() throws Exception {
-    seesTheSame(
-        client -> {
-          Election election = client.getElectionClient();
-          List<String> leaders = new CopyOnWriteArrayList<>();
-          long first = get(client.getLeaseClient().grant(60)).getID();
-          long second = get(client.getLeaseClient().grant(60)).getID();
-          CampaignResponse won = get(election.campaign(bytes("chief"), first, bytes("first")));
-          election.observe(
-              bytes("chief"),
-              new Election.Listener() {
-                @Override
-                public void onNext(LeaderResponse leader) {
-                  leaders.add(leader.getKv().getValue().toString(UTF_8));
-                }
+    seesTheSame(client -> {
+      Election election = client.getElectionClient();
+      List<String> leaders = new CopyOnWriteArrayList<>();
+      long first = get(client.getLeaseClient().grant(60)).getID();
+      long second = get(client.getLeaseClient().grant(60)).getID();
+      CampaignResponse won = get(election.campaign(bytes("chief"), first, bytes("first")));
+      election.observe(
+          bytes("chief"),
+          new Election.Listener() {
+            @Override
+            public void onNext(LeaderResponse leader) {
+              leaders.add(leader.getKv().getValue().toString(UTF_8));
+            }
 
-                @Override
-                public void onError(Throwable error) {}
+            @Override
+            public void onError(Throwable error) {}
 
-                @Override
-                public void onCompleted() {}
-              });
-          await("the first leader").atMost(PATIENCE).until(() -> leaders.size() == 1);
-          get(election.proclaim(won.getLeader(), bytes("first again")));
-          await("its new value").atMost(PATIENCE).until(() -> leaders.size() == 2);
-          var next = election.campaign(bytes("chief"), second, bytes("second"));
-          get(election.resign(won.getLeader()));
-          get(next);
-          await("the second leader").atMost(PATIENCE).until(() -> leaders.contains("second"));
-          return List.copyOf(leaders);
-        });
+            @Override
+            public void onCompleted() {}
+          });
+      await("the first leader").atMost(PATIENCE).until(() -> leaders.size() == 1);
+      get(election.proclaim(won.getLeader(), bytes("first again")));
+      await("its new value").atMost(PATIENCE).until(() -> leaders.size() == 2);
+      var next = election.campaign(bytes("chief"), second, bytes("second"));
+      get(election.resign(won.getLeader()));
+      get(next);
+      await("the second leader").atMost(PATIENCE).until(() -> leaders.contains("second"));
+      return List.copyOf(leaders);
+    });
   }
 
   @Test
@@ -249,11 +244,10 @@ class JetcdIT extends ClustersFixture {
       assertThat(watcher.isClosed()).isFalse();
       await("the watch has begun")
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                writer.put("resume/begin", "");
-                return !seen.isEmpty();
-              });
+          .until(() -> {
+            writer.put("resume/begin", "");
+            return !seen.isEmpty();
+          });
       // One of them is the node to which the watch is connected.
       for (NodeProcess node : clusters.ours().nodes()) {
         node.kill();

@@ -69,19 +69,17 @@ final class RunAudit {
     Map<String, Long> times =
         history.stream().collect(Collectors.groupingBy(Change::tag, Collectors.counting()));
     Map<String, Fate> left = new HashMap<>(record.writes());
-    times.forEach(
-        (tag, count) -> {
-          Fate fate = left.remove(tag);
-          if (count > 1 || fate == null || fate == Fate.REFUSED) {
-            problems.add(tag + " was applied " + count + " times, its client knows: " + fate);
-          }
-        });
-    left.forEach(
-        (tag, fate) -> {
-          if (fate == Fate.APPLIED) {
-            problems.add(tag + " was acknowledged and is lost");
-          }
-        });
+    times.forEach((tag, count) -> {
+      Fate fate = left.remove(tag);
+      if (count > 1 || fate == null || fate == Fate.REFUSED) {
+        problems.add(tag + " was applied " + count + " times, its client knows: " + fate);
+      }
+    });
+    left.forEach((tag, fate) -> {
+      if (fate == Fate.APPLIED) {
+        problems.add(tag + " was acknowledged and is lost");
+      }
+    });
   }
 
   /** The numbers in a key's values rise, by the given step if it is not 0. */

@@ -145,11 +145,9 @@ class SickNodeIT {
         .atMost(OUTAGE.plusMinutes(1))
         .pollInterval(Duration.ofSeconds(1))
         .failFast(this::hasShed)
-        .until(
-            () ->
-                etcdctl.call("", "get", "leased/etcdctl0", "--consistency=s").out().contains("held")
-                    && jetcd.getKVClient().get(bytes("leased/jetcd0"), stale).get().getCount()
-                        == 1);
+        .until(() ->
+            etcdctl.call("", "get", "leased/etcdctl0", "--consistency=s").out().contains("held")
+                && jetcd.getKVClient().get(bytes("leased/jetcd0"), stale).get().getCount() == 1);
     String kvCli = Installation.launcher("kv-cli").toString();
     List<String> status =
         List.of(kvCli, "--endpoints", String.join(",", cluster.endpoints()), "status");

@@ -28,11 +28,10 @@ public final class AlertCheck {
    */
   public void expect(String alert, boolean fires, Map<Integer, String> scrapes) {
     cases.append("  - interval: 1m\n    input_series:\n");
-    scrapes.forEach(
-        (id, text) ->
-            text.lines()
-                .filter(line -> line.startsWith("raftkv_"))
-                .forEach(line -> addSeries(id, line)));
+    scrapes.forEach((id, text) ->
+        text.lines()
+            .filter(line -> line.startsWith("raftkv_"))
+            .forEach(line -> addSeries(id, line)));
     cases.append(
         """
             promql_expr_test:

@@ -239,13 +239,12 @@ public final class Cluster implements AutoCloseable {
   public void makeLeader(NodeProcess next) {
     eventually(next + " leads")
         .ignoreExceptionsInstanceOf(CompletionException.class)
-        .until(
-            () -> {
-              if (leader() != next) {
-                observer.cluster().transferLeadership(next.id()).join();
-              }
-              return leader() == next;
-            });
+        .until(() -> {
+          if (leader() != next) {
+            observer.cluster().transferLeadership(next.id()).join();
+          }
+          return leader() == next;
+        });
   }
 
   /** Waits until every node runs, knows a leader, and has applied what the leader had committed. */
@@ -300,14 +299,13 @@ public final class Cluster implements AutoCloseable {
     await(what)
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(10))
-        .until(
-            () -> {
-              T value = question.call();
-              if (value != null) {
-                found.add(value);
-              }
-              return value != null;
-            });
+        .until(() -> {
+          T value = question.call();
+          if (value != null) {
+            found.add(value);
+          }
+          return value != null;
+        });
     return found.get(0);
   }
 

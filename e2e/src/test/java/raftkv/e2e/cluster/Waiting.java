@@ -19,8 +19,7 @@ public final class Waiting {
   public static ConditionFactory eventually(String what) {
     return await(what)
         .atMost(PATIENCE)
-        .pollInterval(
-            (polls, previous) ->
-                Duration.ofMillis(Math.min(polls * POLL_STEP_MILLIS, MAX_POLL_MILLIS)));
+        .pollInterval((polls, previous) ->
+            Duration.ofMillis(Math.min(polls * POLL_STEP_MILLIS, MAX_POLL_MILLIS)));
   }
 }

@@ -27,7 +27,8 @@ final class Main {
         --jobs N           how many run at a time (default: 16)
         --without FILE     features that one of the servers refuses, one a line, such as LeaseGrant,
                            RangeRequest.min_mod_revision or CompareTarget.LEASE
-        --write FILE       where to write what was found, with the answers of the left server""";
+        --write FILE       where to write what was found, with the answers of the left server\
+      """;
 
   private static final Set<String> OPTIONS =
       Set.of("--left", "--right", "--programs", "--seed", "--jobs", "--without", "--write");

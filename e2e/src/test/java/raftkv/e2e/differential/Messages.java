@@ -32,13 +32,12 @@ final class Messages {
     List<String> lines = new ArrayList<>();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
-                Message.Builder one = message.newBuilderForType();
-                lines.add(toText(put(one, field, element).build()));
-              }
-            });
+        .forEach((field, value) -> {
+          for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
+            Message.Builder one = message.newBuilderForType();
+            lines.add(toText(put(one, field, element).build()));
+          }
+        });
     return lines;
   }
 
@@ -58,16 +57,15 @@ final class Messages {
     Message.Builder builder = message.newBuilderForType();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
-                Object inner = element instanceof Message m ? rewrite(m, change) : element;
-                Object changed = change.apply(field, inner);
-                if (changed != null) {
-                  put(builder, field, changed);
-                }
-              }
-            });
+        .forEach((field, value) -> {
+          for (Object element : field.isRepeated() ? (List<?>) value : List.of(value)) {
+            Object inner = element instanceof Message m ? rewrite(m, change) : element;
+            Object changed = change.apply(field, inner);
+            if (changed != null) {
+              put(builder, field, changed);
+            }
+          }
+        });
     return builder.build();
   }
 

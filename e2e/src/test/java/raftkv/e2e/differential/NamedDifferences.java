@@ -107,10 +107,9 @@ final class NamedDifferences {
   private static boolean readsThePast(TxnRequest txn) {
     return Stream.of(txn.getSuccessList(), txn.getFailureList())
         .flatMap(List::stream)
-        .anyMatch(
-            operation ->
-                operation.getRequestRange().getRevision() > 0
-                    || readsThePast(operation.getRequestTxn()));
+        .anyMatch(operation ->
+            operation.getRequestRange().getRevision() > 0
+                || readsThePast(operation.getRequestTxn()));
   }
 
   /** Of several faults in one request, each server names the one that it finds first. */

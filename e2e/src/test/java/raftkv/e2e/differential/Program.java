@@ -27,11 +27,10 @@ record Program(List<Step> steps, boolean isAlone) {
     List<Step> left =
         steps.stream()
             .filter(step -> !features.contains(step.method()))
-            .map(
-                step ->
-                    step.withRequest(
-                        Messages.rewrite(
-                            step.request(), (field, value) -> offered(features, field, value))))
+            .map(step ->
+                step.withRequest(
+                    Messages.rewrite(
+                        step.request(), (field, value) -> offered(features, field, value))))
             .toList();
     return new Program(left, isAlone);
   }

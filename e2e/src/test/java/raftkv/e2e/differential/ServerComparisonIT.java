@@ -38,11 +38,10 @@ class ServerComparisonIT {
   /** Mistakes that a server could make. */
   @SuppressWarnings("ImmutableEnumChecker") // the functions have no state
   enum Mistake {
-    RANGE_COUNTS_ONLY_WHAT_IT_RETURNS(
-        answer ->
-            answer instanceof RangeResponse range && range.getMore()
-                ? range.toBuilder().setCount(range.getKvsCount()).build()
-                : answer),
+    RANGE_COUNTS_ONLY_WHAT_IT_RETURNS(answer ->
+        answer instanceof RangeResponse range && range.getMore()
+            ? range.toBuilder().setCount(range.getKvsCount()).build()
+            : answer),
     PUT_NAMES_THE_NEXT_REVISION(
         answer -> answer instanceof PutResponse put ? withLaterRevision(put) : answer),
     WATCH_LOSES_DELETES(

@@ -34,12 +34,11 @@ final class CitationsTest {
     List<String> findings = new ArrayList<>();
 
     tree.texts()
-        .forEach(
-            (file, text) -> {
-              if (!file.equals(PLANTED)) {
-                finder.findIn(file, text).forEach(finding -> findings.add(file + ":" + finding));
-              }
-            });
+        .forEach((file, text) -> {
+          if (!file.equals(PLANTED)) {
+            finder.findIn(file, text).forEach(finding -> findings.add(file + ":" + finding));
+          }
+        });
 
     assertThat(findings).isEmpty();
   }
@@ -50,16 +49,12 @@ final class CitationsTest {
     Set<String> linked = new HashSet<>();
 
     tree.texts()
-        .forEach(
-            (file, text) -> {
-              if (file.toString().endsWith(".md")) {
-                Page.parse("", text).anchors().forEach(name -> sections.add(file + "#" + name));
-                SECTION_LINK
-                    .matcher(text)
-                    .results()
-                    .forEach(link -> linked.add(target(file, link)));
-              }
-            });
+        .forEach((file, text) -> {
+          if (file.toString().endsWith(".md")) {
+            Page.parse("", text).anchors().forEach(name -> sections.add(file + "#" + name));
+            SECTION_LINK.matcher(text).results().forEach(link -> linked.add(target(file, link)));
+          }
+        });
 
     assertThat(linked).hasSizeGreaterThan(50).allMatch(sections::contains, "exists");
   }

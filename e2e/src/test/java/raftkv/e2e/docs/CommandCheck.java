@@ -64,12 +64,11 @@ final class CommandCheck {
     arguments.removeIf("--help"::equals);
     arguments.add(arguments.contains("--") ? arguments.indexOf("--") : arguments.size(), "-hv");
     Output output =
-        Output.of(
-            stream ->
-                new Cli(
-                        new Terminal(
-                            stream, stream, InputStream.nullInputStream(), Map.of(), () -> false))
-                    .run(arguments.toArray(new String[0])));
+        Output.of(stream ->
+            new Cli(
+                    new Terminal(
+                        stream, stream, InputStream.nullInputStream(), Map.of(), () -> false))
+                .run(arguments.toArray(new String[0])));
     return output.exitCode() == 0 ? Optional.empty() : Optional.of(output.text());
   }
 
@@ -78,14 +77,12 @@ final class CommandCheck {
     String help = serverHelp(words.isEmpty() ? "" : words.get(0));
     int named = words.indexOf("cert") == 0 ? 2 : 1;
     return words.stream()
-        .filter(
-            word ->
-                word.startsWith("--") || (words.indexOf(word) < named && word.matches("[a-z-]+")))
-        .filter(
-            word ->
-                !Pattern.compile("(?<![\\w-])" + Pattern.quote(word) + "(?![\\w-])")
-                    .matcher(help)
-                    .find())
+        .filter(word ->
+            word.startsWith("--") || (words.indexOf(word) < named && word.matches("[a-z-]+")))
+        .filter(word ->
+            !Pattern.compile("(?<![\\w-])" + Pattern.quote(word) + "(?![\\w-])")
+                .matcher(help)
+                .find())
         .findFirst()
         .map(word -> "its help has no " + word);
   }

@@ -71,10 +71,9 @@ final class ExamplesIT extends ExamplesFixture {
 
     long last = client().put("app/config", "bad").modIndex();
     Waiting.eventually("the archive has index " + last)
-        .until(
-            () ->
-                client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex()
-                    >= last);
+        .until(() ->
+            client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex()
+                >= last);
     archiver.stop();
     Block drill = block("backup#drill").with("0 4 * * *", "").with("s3://backups/kv", "archive");
     assertThat(shell.run(drill)).contains("replayed base=", "intact");
@@ -222,12 +221,11 @@ final class ExamplesIT extends ExamplesFixture {
     await()
         .atMost(Job.PATIENCE)
         .ignoreExceptions()
-        .untilAsserted(
-            () ->
-                assertThat(client().cluster().membership().list().join().getMembersList())
-                    .filteredOn(Member::getCounts)
-                    .extracting(Member::getNodeId)
-                    .containsExactly(ids));
+        .untilAsserted(() ->
+            assertThat(client().cluster().membership().list().join().getMembersList())
+                .filteredOn(Member::getCounts)
+                .extracting(Member::getNodeId)
+                .containsExactly(ids));
   }
 
   @Test
@@ -265,12 +263,11 @@ final class ExamplesIT extends ExamplesFixture {
         .map(ExamplesIT::json)
         .filteredOn(line -> documented.get("request").equals(line.get("request")))
         .first()
-        .satisfies(
-            line -> {
-              assertThat(line.get("method")).isEqualTo(documented.get("method"));
-              // While authentication is off, a request has no user.
-              assertThat(documented.keySet()).containsAll(line.keySet());
-            });
+        .satisfies(line -> {
+          assertThat(line.get("method")).isEqualTo(documented.get("method"));
+          // While authentication is off, a request has no user.
+          assertThat(documented.keySet()).containsAll(line.keySet());
+        });
   }
 
   @Test

@@ -60,10 +60,9 @@ final class PurgeIT extends ExamplesFixture {
     long last = client().put("app/password", SECRET + "!".repeat(600)).modIndex();
     shell.run("kv-cli snapshot");
     Waiting.eventually("the archive has index " + last)
-        .until(
-            () ->
-                client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex()
-                    >= last);
+        .until(() ->
+            client().cluster().status(0, Job.PATIENCE).join().getBackups().getArchiveIndex()
+                >= last);
   }
 
   /** The shell keeps the test's own output in {@code output}. Exit code 1 means no match. */

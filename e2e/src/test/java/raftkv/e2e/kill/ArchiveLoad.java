@@ -131,11 +131,10 @@ final class ArchiveLoad implements AutoCloseable {
     long counterTarget = acknowledged() + (long) writes;
     long changesTarget = changes + writes;
     eventually(writes + " more writes")
-        .until(
-            () -> {
-              writers.forEach(writer -> writer.getNow(null));
-              return acknowledged() >= counterTarget && changes >= changesTarget;
-            });
+        .until(() -> {
+          writers.forEach(writer -> writer.getNow(null));
+          return acknowledged() >= counterTarget && changes >= changesTarget;
+        });
   }
 
   /** Abandons the writes in flight, so that it returns even if the cluster is down. */

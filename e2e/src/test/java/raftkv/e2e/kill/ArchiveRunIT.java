@@ -162,9 +162,8 @@ class ArchiveRunIT {
   private static void awaitArchived(KvClient root, long index) {
     eventually("index " + index + " in the archive")
         .ignoreExceptionsInstanceOf(CompletionException.class)
-        .until(
-            () ->
-                root.cluster().status(0, PATIENCE).join().getBackups().getArchiveIndex() >= index);
+        .until(() ->
+            root.cluster().status(0, PATIENCE).join().getBackups().getArchiveIndex() >= index);
   }
 
   /** Kills the leader and the archiver, in some rounds at once, and records states in between. */

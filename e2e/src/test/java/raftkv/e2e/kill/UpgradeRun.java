@@ -216,9 +216,8 @@ class UpgradeRun {
       assertThat(statusOf(cluster, node).getFenced()).isFalse();
       assertThat(node.log())
           .isNotEmpty()
-          .noneMatch(
-              line ->
-                  line.contains("differs from the majority") || line.contains("replicas differ"));
+          .noneMatch(line ->
+              line.contains("differs from the majority") || line.contains("replicas differ"));
     }
   }
 

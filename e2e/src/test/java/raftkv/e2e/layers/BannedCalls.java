@@ -224,11 +224,10 @@ final class BannedCalls {
 
   private static boolean takesViewOfOrderedMap(JavaAccess<?> call) {
     return call.getOrigin().getMethodCallsFromSelf().stream()
-        .anyMatch(
-            other ->
-                MAP_WALKS.contains(other.getName())
-                    && !other.getTargetOwner().getName().equals("java.util.Map")
-                    && !HASH_MAPS.contains(other.getTargetOwner().getName()));
+        .anyMatch(other ->
+            MAP_WALKS.contains(other.getName())
+                && !other.getTargetOwner().getName().equals("java.util.Map")
+                && !HASH_MAPS.contains(other.getTargetOwner().getName()));
   }
 
   /** Whether the outermost class of the call, or a class nested in it, creates one of the types. */
@@ -238,9 +237,8 @@ final class BannedCalls {
         .filter(candidate -> outermost(candidate).equals(outermost))
         .flatMap(candidate -> candidate.getAccessesFromSelf().stream())
         .map(JavaAccess::getTarget)
-        .anyMatch(
-            target ->
-                target.getName().equals("<init>") && types.contains(target.getOwner().getName()));
+        .anyMatch(target ->
+            target.getName().equals("<init>") && types.contains(target.getOwner().getName()));
   }
 
   private static JavaClass outermost(JavaClass javaClass) {

@@ -123,10 +123,9 @@ class ConnectionHeapIT {
           .until(() -> status(cluster).getMaxClientConnections() < emptyLimit / 6);
 
       Connection leaking = connect(node);
-      assertThatThrownBy(
-              () ->
-                  IntStream.range(0, 1_200)
-                      .forEach(i -> leaking.watch(one, Connection.NOW).awaitCreated()))
+      assertThatThrownBy(() ->
+              IntStream.range(0, 1_200)
+                  .forEach(i -> leaking.watch(one, Connection.NOW).awaitCreated()))
           .hasStackTraceContaining("heap has no room");
 
       Watchers late = connect(node).watch(one, Connection.NOW).awaitCreated();

@@ -56,11 +56,10 @@ class ManyWaitersIT {
       Turn<Lock> turn =
           clients.get(i % clients.size()).async().lock("popular", LockOptions.DEFAULT);
       served.add(
-          turn.thenCompose(
-              lock -> {
-                tokens.add(lock.token());
-                return lock.release();
-              }));
+          turn.thenCompose(lock -> {
+            tokens.add(lock.token());
+            return lock.release();
+          }));
     }
     served.forEach(CompletableFuture::join);
     return tokens;

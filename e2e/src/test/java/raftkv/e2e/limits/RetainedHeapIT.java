@@ -183,8 +183,7 @@ class RetainedHeapIT {
   private void check(String kind, Budget budget, long transportBytes, Load load) throws Exception {
     Heap before = idleHeap();
     AtomicInteger refused = new AtomicInteger();
-    try (AutoCloseable _ =
-        load.start(code -> refused.addAndGet(code == Status.Code.OK ? 0 : 1))) {
+    try (AutoCloseable _ = load.start(code -> refused.addAndGet(code == Status.Code.OK ? 0 : 1))) {
       eventually("a refusal of " + kind).until(() -> refused.get() > 0);
       Heap after = settledHeap(refused);
       long charged = budget.charged.applyAsLong(after);

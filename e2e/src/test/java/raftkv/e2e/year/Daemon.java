@@ -49,15 +49,14 @@ final class Daemon implements AutoCloseable {
   void await(String claim, Callable<Boolean> condition) throws IOException {
     try {
       eventually(claim)
-          .until(
-              () -> {
-                boolean wasRunning = process.isAlive();
-                boolean holds = condition.call();
-                if (!holds && !wasRunning) {
-                  throw failure("it has exited with code " + process.exitValue());
-                }
-                return holds;
-              });
+          .until(() -> {
+            boolean wasRunning = process.isAlive();
+            boolean holds = condition.call();
+            if (!holds && !wasRunning) {
+              throw failure("it has exited with code " + process.exitValue());
+            }
+            return holds;
+          });
     } catch (ConditionTimeoutException late) {
       throw failure("it never " + claim);
     }

@@ -94,11 +94,10 @@ public final class JavaClients {
     follow(connectJetcd(), Applications.QUIET, value -> System.out.println("jetcd saw " + value));
     while (true) {
       String value = ticks.take();
-      retry(
-          () ->
-              busy.getKVClient()
-                  .put(bytes("year/jetcd"), bytes(value))
-                  .get(PATIENCE_SECONDS, TimeUnit.SECONDS));
+      retry(() ->
+          busy.getKVClient()
+              .put(bytes("year/jetcd"), bytes(value))
+              .get(PATIENCE_SECONDS, TimeUnit.SECONDS));
       System.out.println("jetcd wrote " + value);
     }
   }

@@ -120,11 +120,10 @@ class YearRun {
 
   private void awaitDropped(long index) {
     eventually("old history is dropped")
-        .untilAsserted(
-            () ->
-                assertThatExceptionOfType(KvException.class)
-                    .isThrownBy(() -> root.get("ballast", ReadMode.LINEARIZABLE.at(index)))
-                    .returns(KvException.COMPACTED, KvException::reason));
+        .untilAsserted(() ->
+            assertThatExceptionOfType(KvException.class)
+                .isThrownBy(() -> root.get("ballast", ReadMode.LINEARIZABLE.at(index)))
+                .returns(KvException.COMPACTED, KvException::reason));
   }
 
   private void renewCertificates() throws IOException {

@@ -208,13 +208,12 @@ public final class BackupCommand implements Subcommand {
     AtomicBoolean isStopping = new AtomicBoolean();
     CompletableFuture<Integer> code = new CompletableFuture<>();
     AtExit atExit =
-        new AtExit(
-            () -> {
-              isStopping.set(true);
-              Objects.requireNonNull(archiver.get()).stop();
-              code.completeOnTimeout(ExitCode.UNAVAILABLE, STOP_SECONDS, TimeUnit.SECONDS);
-              Runtime.getRuntime().halt(code.join());
-            });
+        new AtExit(() -> {
+          isStopping.set(true);
+          Objects.requireNonNull(archiver.get()).stop();
+          code.completeOnTimeout(ExitCode.UNAVAILABLE, STOP_SECONDS, TimeUnit.SECONDS);
+          Runtime.getRuntime().halt(code.join());
+        });
     try {
       reportStarted(shared);
       for (Archiver next = first; next != null && !isStopping.get(); ) {

@@ -48,18 +48,15 @@ final class DryRun {
   }
 
   private void compare(LoadEntry entry) {
-    reads.send(
-        () -> {
-          var read = root.client().async().get(entry.key(), ReadMode.LINEARIZABLE);
-          return () -> {
-            KvEntry now = Futures.on(read).entry();
-            boolean isSame = now != null && now.value().equals(entry.value());
-            list(
-                entry.key(),
-                now == null ? Effect.CREATE : isSame ? Effect.UNCHANGED : Effect.UPDATE);
-            return ExitCode.DONE;
-          };
-        });
+    reads.send(() -> {
+      var read = root.client().async().get(entry.key(), ReadMode.LINEARIZABLE);
+      return () -> {
+        KvEntry now = Futures.on(read).entry();
+        boolean isSame = now != null && now.value().equals(entry.value());
+        list(entry.key(), now == null ? Effect.CREATE : isSame ? Effect.UNCHANGED : Effect.UPDATE);
+        return ExitCode.DONE;
+      };
+    });
   }
 
   /** Counts an entry, and lists it if it would change its key. */

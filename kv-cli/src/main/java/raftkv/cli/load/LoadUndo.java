@@ -65,9 +65,8 @@ public final class LoadUndo {
     }
     String target = "--to " + indexBefore + options;
     return ranges().stream()
-        .map(
-            keys ->
-                CommandText.revert(root, keys, target + (isWholeStore(keys) ? " --dry-run" : "")))
+        .map(keys ->
+            CommandText.revert(root, keys, target + (isWholeStore(keys) ? " --dry-run" : "")))
         .collect(Collectors.joining(" && "));
   }
 

@@ -65,15 +65,14 @@ final class FolderSizes {
     }
     return cluster
         .prefixUsage(endpoint, request, TIMEOUT)
-        .thenApply(
-            usage -> {
-              preferred = endpoint;
-              Map<String, Long> sizes = new HashMap<>();
-              usage
-                  .getFoldersList()
-                  .forEach(f -> sizes.put(Keys.of(f.getPrefix().toByteArray()), f.getLiveBytes()));
-              return sizes;
-            })
+        .thenApply(usage -> {
+          preferred = endpoint;
+          Map<String, Long> sizes = new HashMap<>();
+          usage
+              .getFoldersList()
+              .forEach(f -> sizes.put(Keys.of(f.getPrefix().toByteArray()), f.getLiveBytes()));
+          return sizes;
+        })
         .exceptionallyCompose(
             failure -> ask(request, (endpoint + 1) % cluster.endpoints().size(), attempts - 1));
   }

@@ -172,13 +172,12 @@ final class LocksPage {
     CompletableFuture<List<KvEntry>> line =
         client
             .list(request, ReadMode.LINEARIZABLE)
-            .thenApply(
-                found ->
-                    found.entries().stream()
-                        .filter(entry -> found.nextPageToken().isEmpty())
-                        .sorted(Comparator.comparingLong(KvEntry::createIndex))
-                        .limit(1 + MAX_WAITERS)
-                        .toList());
+            .thenApply(found ->
+                found.entries().stream()
+                    .filter(entry -> found.nextPageToken().isEmpty())
+                    .sorted(Comparator.comparingLong(KvEntry::createIndex))
+                    .limit(1 + MAX_WAITERS)
+                    .toList());
     return () -> add(page, folder, Futures.on(count), Futures.on(line));
   }
 

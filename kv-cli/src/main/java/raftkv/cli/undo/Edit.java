@@ -57,13 +57,12 @@ public record Edit(int oldFrom, int oldTo, int newFrom, int newTo) {
     Budget budget = new Budget(maxSteps, old.size() + now.size());
     return new MyersDiff<String>(budget::areEqual)
         .computeDiff(old.subList(oldFrom, oldTo), now.subList(newFrom, newTo), budget).stream()
-            .map(
-                change ->
-                    new Edit(
-                        oldFrom + change.startOriginal,
-                        oldFrom + change.endOriginal,
-                        newFrom + change.startRevised,
-                        newFrom + change.endRevised))
+            .map(change ->
+                new Edit(
+                    oldFrom + change.startOriginal,
+                    oldFrom + change.endOriginal,
+                    newFrom + change.startRevised,
+                    newFrom + change.endRevised))
             .sorted(Comparator.comparingInt(Edit::oldFrom).thenComparingInt(Edit::newFrom))
             .toList();
   }

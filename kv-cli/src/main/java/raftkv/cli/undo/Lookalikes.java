@@ -56,12 +56,11 @@ public final class Lookalikes {
     }
     return GRAPHEME
         .matcher(text)
-        .replaceAll(
-            found -> {
-              String letter = found.group();
-              return Matcher.quoteReplacement(
-                  isComposed(letter) ? letter : escape(letter, c -> c > '~'));
-            });
+        .replaceAll(found -> {
+          String letter = found.group();
+          return Matcher.quoteReplacement(
+              isComposed(letter) ? letter : escape(letter, c -> c > '~'));
+        });
   }
 
   private static boolean isComposed(String text) {
@@ -77,18 +76,17 @@ public final class Lookalikes {
   public static String escape(String text, IntPredicate isEscaped) {
     StringBuilder escaped = new StringBuilder(text.length());
     text.codePoints()
-        .forEach(
-            c -> {
-              if (!isEscaped.test(c)) {
-                escaped.appendCodePoint(c);
-              } else if (c == '\\' || c == ' ') {
-                escaped.append(c == ' ' ? "\\s" : "\\\\");
-              } else if (ExportFormat.isHidden(c)) {
-                ExportFormat.appendVisible(escaped, c);
-              } else {
-                ExportFormat.appendBytes(escaped, Keys.toBytes(Character.toString(c)));
-              }
-            });
+        .forEach(c -> {
+          if (!isEscaped.test(c)) {
+            escaped.appendCodePoint(c);
+          } else if (c == '\\' || c == ' ') {
+            escaped.append(c == ' ' ? "\\s" : "\\\\");
+          } else if (ExportFormat.isHidden(c)) {
+            ExportFormat.appendVisible(escaped, c);
+          } else {
+            ExportFormat.appendBytes(escaped, Keys.toBytes(Character.toString(c)));
+          }
+        });
     return escaped.toString();
   }
 }

@@ -119,19 +119,18 @@ public final class Revert {
   private void write(Set<Action> actions, LongConsumer progress) {
     batch.clear();
     batchBytes = 0;
-    plan.forEach(
-        change -> {
-          if (!actions.contains(change.action())) {
-            return;
-          }
-          long bytes = TxnLimits.guardedBytes(change.key(), change.target());
-          if (!isAtomic && !TxnLimits.DEFAULT.holds(batch.size() + 1L, batchBytes + bytes)) {
-            commit();
-            progress.accept(written + conflicts);
-          }
-          batch.add(change);
-          batchBytes += bytes;
-        });
+    plan.forEach(change -> {
+      if (!actions.contains(change.action())) {
+        return;
+      }
+      long bytes = TxnLimits.guardedBytes(change.key(), change.target());
+      if (!isAtomic && !TxnLimits.DEFAULT.holds(batch.size() + 1L, batchBytes + bytes)) {
+        commit();
+        progress.accept(written + conflicts);
+      }
+      batch.add(change);
+      batchBytes += bytes;
+    });
     commit();
   }
 

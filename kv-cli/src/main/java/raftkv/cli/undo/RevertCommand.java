@@ -142,12 +142,11 @@ public final class RevertCommand implements Subcommand {
         ExportedState target = new ExportedState(lines, file.name(), keys);
         CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
         compare(now, target, facts.entries());
-        plan.forEach(
-            change -> {
-              if (change.action() == Action.DELETE && !force) {
-                target.checkDeletion(change.key());
-              }
-            });
+        plan.forEach(change -> {
+          if (change.action() == Action.DELETE && !force) {
+            target.checkDeletion(change.key());
+          }
+        });
         if (mayMeanPrefix()) {
           try (LoadFile.Lines again = file.lines()) {
             refuseIfChanged(

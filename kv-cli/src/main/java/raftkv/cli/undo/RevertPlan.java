@@ -286,12 +286,11 @@ public final class RevertPlan implements AutoCloseable {
   }
 
   private void forEachRequired(Consumer<Change> receiver) {
-    forEach(
-        change -> {
-          if (change.isRequired()) {
-            receiver.accept(change);
-          }
-        });
+    forEach(change -> {
+      if (change.isRequired()) {
+        receiver.accept(change);
+      }
+    });
   }
 
   /** Whether another plan for the same target changes the same versions, in the same way. */

@@ -115,11 +115,10 @@ public final class Timeline {
             : Math.max(skews.get((skews.size() - 1) / 2), Math.min(0, skews.get(skews.size() / 2)));
     this.nodes =
         nodes.stream()
-            .map(
-                node ->
-                    Math.abs(node.skewMillis - median) > MAX_SKEW_MILLIS
-                        ? node.shiftedBy(median - node.skewMillis)
-                        : node)
+            .map(node ->
+                Math.abs(node.skewMillis - median) > MAX_SKEW_MILLIS
+                    ? node.shiftedBy(median - node.skewMillis)
+                    : node)
             .toList();
     this.problems = problems;
   }

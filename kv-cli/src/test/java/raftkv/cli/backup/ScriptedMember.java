@@ -115,11 +115,10 @@ final class ScriptedMember extends ClusterServiceGrpc.ClusterServiceImplBase {
     client.onNext(BackupResponse.newBuilder().setHeader(header).setIndex(at).build());
     client.onNext(BackupResponse.newBuilder().setData(ByteString.copyFrom(file.array())).build());
     var _ =
-        backupEnd.thenRun(
-            () -> {
-              client.onNext(BackupResponse.newBuilder().setSha256(sha256(file.array())).build());
-              client.onCompleted();
-            });
+        backupEnd.thenRun(() -> {
+          client.onNext(BackupResponse.newBuilder().setSha256(sha256(file.array())).build());
+          client.onCompleted();
+        });
   }
 
   private static int checksum(ByteBuffer bytes, int offset, int length) {

@@ -189,11 +189,10 @@ class ClusterCommandsTest {
         CompletableFuture.supplyAsync(() -> fixture.call("status", "--wait", "healthy"));
     await()
         .atMost(Duration.ofSeconds(20))
-        .until(
-            () -> {
-              store.skipTo(store.index() + 100);
-              return call.isDone();
-            });
+        .until(() -> {
+          store.skipTo(store.index() + 100);
+          return call.isDone();
+        });
 
     assertThat(call.join().code()).isZero();
   }

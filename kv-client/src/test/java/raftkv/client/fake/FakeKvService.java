@@ -103,7 +103,8 @@ final class FakeKvService extends KvServiceGrpc.KvServiceImplBase {
     int sign = request.getReverse() ? -1 : 1;
     List<Entry> rest =
         all.stream()
-            .filter(entry -> last.isEmpty() || Integer.signum(entry.getKey().compareTo(last)) == sign)
+            .filter(
+                entry -> last.isEmpty() || Integer.signum(entry.getKey().compareTo(last)) == sign)
             .toList();
     List<Entry> page = rest.subList(0, Math.min(size, rest.size()));
     long index = request.getAtIndex() == 0 ? store.index() : request.getAtIndex();

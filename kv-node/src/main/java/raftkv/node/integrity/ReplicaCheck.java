@@ -237,14 +237,13 @@ public final class ReplicaCheck {
   public void lowerFence() {
     ports
         .fences()
-        .lower(
-            failure -> {
-              if (failure == null) {
-                inbox.fenceLowered();
-              } else {
-                inbox.failed(failure);
-              }
-            });
+        .lower(failure -> {
+          if (failure == null) {
+            inbox.fenceLowered();
+          } else {
+            inbox.failed(failure);
+          }
+        });
   }
 
   /** The fence is deleted durably, so this replica serves again. */

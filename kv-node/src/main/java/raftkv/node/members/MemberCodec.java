@@ -45,14 +45,13 @@ final class MemberCodec {
   }
 
   static Bytes encode(Outcome<MemberResult> outcome) {
-    return Wire.write(
-        out -> {
-          write(out, outcome.refusal());
-          if (outcome.isDone()) {
-            MemberResult result = outcome.get();
-            write(out.node(result.node()).flag(result.changed()), result.list());
-          }
-        });
+    return Wire.write(out -> {
+      write(out, outcome.refusal());
+      if (outcome.isDone()) {
+        MemberResult result = outcome.get();
+        write(out.node(result.node()).flag(result.changed()), result.list());
+      }
+    });
   }
 
   static Bytes encode(JoinResponse response) {

@@ -85,29 +85,27 @@ final class CoveringSnapshot implements SnapshotSink {
 
   @Override
   public void take(Bytes piece, Runnable next) {
-    loop.execute(
-        () -> {
-          movedNanos = loop.nowNanos();
-          if (over) {
-            next.run();
-          } else {
-            incoming.take(piece, next);
-          }
-        });
+    loop.execute(() -> {
+      movedNanos = loop.nowNanos();
+      if (over) {
+        next.run();
+      } else {
+        incoming.take(piece, next);
+      }
+    });
   }
 
   @Override
   public void finish(Consumer<Boolean> delivered) {
-    loop.execute(
-        () -> {
-          if (over) {
-            delivered.accept(false);
-          } else {
-            finishing = true;
-            sender = delivered;
-            incoming.finish(how -> loop.execute(() -> end(how)));
-          }
-        });
+    loop.execute(() -> {
+      if (over) {
+        delivered.accept(false);
+      } else {
+        finishing = true;
+        sender = delivered;
+        incoming.finish(how -> loop.execute(() -> end(how)));
+      }
+    });
   }
 
   private void end(Received how) {
@@ -121,11 +119,10 @@ final class CoveringSnapshot implements SnapshotSink {
 
   @Override
   public void abandon() {
-    loop.execute(
-        () -> {
-          if (!over && !finishing) {
-            broken.accept(this);
-          }
-        });
+    loop.execute(() -> {
+      if (!over && !finishing) {
+        broken.accept(this);
+      }
+    });
   }
 }

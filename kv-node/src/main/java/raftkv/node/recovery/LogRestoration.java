@@ -387,13 +387,12 @@ public final class LogRestoration {
 
     @Override
     public void linkEstablished(NodeId peer) {
-      loop.execute(
-          () -> {
-            Peer known = peers.get(peer);
-            if (known != null && !ended && rounds > 0) {
-              ask(peer, known, 0);
-            }
-          });
+      loop.execute(() -> {
+        Peer known = peers.get(peer);
+        if (known != null && !ended && rounds > 0) {
+          ask(peer, known, 0);
+        }
+      });
     }
 
     @Override
@@ -411,10 +410,8 @@ public final class LogRestoration {
     @Override
     public void logAsked(NodeId from, LogQuestion question, Consumer<LogPage> answer) {
       // Once the repair has ended, its files are being replaced, and the loop may run the node.
-      loop.execute(
-          () ->
-              answer.accept(
-                  ended ? new LogPage.Unanswered("is starting") : repair.answer(question)));
+      loop.execute(() ->
+          answer.accept(ended ? new LogPage.Unanswered("is starting") : repair.answer(question)));
     }
   }
 }

@@ -330,40 +330,37 @@ final class SnapshotReceiving {
 
     @Override
     public void take(Bytes piece, Runnable next) {
-      inbox.onLoop(
-          () -> {
-            if (over) {
-              next.run();
-            } else {
-              incoming.take(piece, next);
-            }
-          });
+      inbox.onLoop(() -> {
+        if (over) {
+          next.run();
+        } else {
+          incoming.take(piece, next);
+        }
+      });
     }
 
     @Override
     public void finish(Consumer<Boolean> delivered) {
-      inbox.onLoop(
-          () -> {
-            if (over) {
-              delivered.accept(isNeedless());
-            } else {
-              finishing = true;
-              sender = delivered;
-              // Queued behind a decline, which tells the sender how much space is missing.
-              incoming.finish(how -> inbox.onLoop(() -> inbox.snapshotReceived(how)));
-            }
-          });
+      inbox.onLoop(() -> {
+        if (over) {
+          delivered.accept(isNeedless());
+        } else {
+          finishing = true;
+          sender = delivered;
+          // Queued behind a decline, which tells the sender how much space is missing.
+          incoming.finish(how -> inbox.onLoop(() -> inbox.snapshotReceived(how)));
+        }
+      });
     }
 
     @Override
     public void abandon() {
-      inbox.onLoop(
-          () -> {
-            if (!over && !finishing) {
-              LOG.info("the snapshot transfer from {} was interrupted {}", from, place());
-              giveUp();
-            }
-          });
+      inbox.onLoop(() -> {
+        if (!over && !finishing) {
+          LOG.info("the snapshot transfer from {} was interrupted {}", from, place());
+          giveUp();
+        }
+      });
     }
 
     /**

@@ -151,13 +151,12 @@ final class Scrub {
 
   private void verifySnapshots(SnapshotStore.Scan scan) {
     scan.next(
-        worker.inTurn(
-            hasMore ->
-                continueWith(
-                    hasMore
-                        ? () -> verifySnapshots(scan)
-                        : () -> verifyLog(state, 1, machine.appliedIndex()),
-                    STEP_BYTES)));
+        worker.inTurn(hasMore ->
+            continueWith(
+                hasMore
+                    ? () -> verifySnapshots(scan)
+                    : () -> verifyLog(state, 1, machine.appliedIndex()),
+                STEP_BYTES)));
   }
 
   private void verifyLog(int ofState, long fromIndex, long throughIndex) {

@@ -77,16 +77,15 @@ final class ValueServer {
 
   private void step(NodeId peer, Search search, SnapshotStore.Scan scan) {
     scan.next(
-        worker.inTurn(
-            hasMore -> {
-              if (hasMore) {
-                step(peer, search, scan);
-              } else {
-                searching.remove(peer);
-                search.keptUntilNanos = context.now() + KEEP_SEARCH_NANOS;
-                searched.put(peer, search);
-              }
-            }));
+        worker.inTurn(hasMore -> {
+          if (hasMore) {
+            step(peer, search, scan);
+          } else {
+            searching.remove(peer);
+            search.keptUntilNanos = context.now() + KEEP_SEARCH_NANOS;
+            searched.put(peer, search);
+          }
+        }));
   }
 
   /** Runs on the worker. */

@@ -35,11 +35,10 @@ final class ValueWorker {
   /** Returns a callback for any thread, which hands its result to {@code then} in the next turn. */
   <T> Consumer<T> inTurn(Consumer<T> then) {
     return result ->
-        inbox.onLoop(
-            () -> {
-              context.deadlines.at(context.now(), () -> then.accept(result));
-              context.wake();
-            });
+        inbox.onLoop(() -> {
+          context.deadlines.at(context.now(), () -> then.accept(result));
+          context.wake();
+        });
   }
 
   /** Whether {@link #withIndex} may be called. */

@@ -197,11 +197,10 @@ public final class AuditLog {
 
   /** Runs {@code written} on the loop once the line is on disk. */
   void append(String line, Runnable written) {
-    worker.execute(
-        () -> {
-          sink.append(line);
-          loop.execute(written);
-        });
+    worker.execute(() -> {
+      sink.append(line);
+      loop.execute(written);
+    });
   }
 
   JsonObject line(String event) {

@@ -124,18 +124,16 @@ final class HashingQueue {
       queues.put(address, queue);
     }
     long start = loop.nowNanos();
-    worker.execute(
-        () -> {
-          Runnable report = job.run();
-          loop.execute(
-              () -> {
-                // Capped, so that one long pause does not make the queue refuse everybody.
-                long took = Math.min(loop.nowNanos() - start, jobNanos + 4 * TYPICAL_JOB_NANOS);
-                jobNanos += (took - jobNanos) / 8;
-                report.run();
-                dropExpired();
-                startNext();
-              });
-        });
+    worker.execute(() -> {
+      Runnable report = job.run();
+      loop.execute(() -> {
+        // Capped, so that one long pause does not make the queue refuse everybody.
+        long took = Math.min(loop.nowNanos() - start, jobNanos + 4 * TYPICAL_JOB_NANOS);
+        jobNanos += (took - jobNanos) / 8;
+        report.run();
+        dropExpired();
+        startNext();
+      });
+    });
   }
 }

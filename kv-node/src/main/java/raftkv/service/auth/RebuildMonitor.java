@@ -71,16 +71,15 @@ public final class RebuildMonitor {
    *     either, it can have authentication on only as a sole member (safety rule 14.8)
    */
   public void start(Requests requests, boolean provesMembership) {
-    requests.status(
-        status -> {
-          isNew = provesMembership && isPartial;
-          if (!provesMembership && status.members().size() > 1) {
-            replayIndex = 0;
-          }
-          if (isNew || mayMissEnable) {
-            confirm(requests);
-          }
-        });
+    requests.status(status -> {
+      isNew = provesMembership && isPartial;
+      if (!provesMembership && status.members().size() > 1) {
+        replayIndex = 0;
+      }
+      if (isNew || mayMissEnable) {
+        confirm(requests);
+      }
+    });
   }
 
   private void confirm(Requests requests) {

@@ -38,11 +38,10 @@ public record AuthSettings(boolean enabled, List<TokenKey> keys) {
   }
 
   public Bytes encode() {
-    return ByteWriter.encode(
-        writer -> {
-          writer.oneByte(enabled ? 1 : 0).oneByte(keys.size());
-          keys.forEach(key -> key.writeTo(writer));
-        });
+    return ByteWriter.encode(writer -> {
+      writer.oneByte(enabled ? 1 : 0).oneByte(keys.size());
+      keys.forEach(key -> key.writeTo(writer));
+    });
   }
 
   /** The index at which the current key was set; 0 if there is none. */

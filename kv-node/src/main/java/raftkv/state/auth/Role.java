@@ -73,11 +73,10 @@ public final class Role {
 
   /** The fields of its item in a captured state (docs/internals/storage-format.md). */
   public Bytes encode() {
-    return ByteWriter.encode(
-        writer -> {
-          writer.text(name).fourBytes(permissions.size());
-          permissions.forEach(permission -> permission.writeTo(writer));
-        });
+    return ByteWriter.encode(writer -> {
+      writer.text(name).fourBytes(permissions.size());
+      permissions.forEach(permission -> permission.writeTo(writer));
+    });
   }
 
   public String name() {

@@ -50,12 +50,11 @@ public record User(
 
   /** The fields of its item in a captured state (docs/internals/storage-format.md). */
   public Bytes encode() {
-    return ByteWriter.encode(
-        writer -> {
-          writer.text(name).eightBytes(id).eightBytes(passwordIndex).sized(passwordHash);
-          writer.fourBytes(roles.size());
-          roles.forEach(writer::text);
-        });
+    return ByteWriter.encode(writer -> {
+      writer.text(name).eightBytes(id).eightBytes(passwordIndex).sized(passwordHash);
+      writer.fourBytes(roles.size());
+      roles.forEach(writer::text);
+    });
   }
 
   public boolean hasPassword() {

@@ -36,13 +36,12 @@ record AuthHead(long revision, int users, int roles, AuthSettings settings) {
   }
 
   Bytes encode() {
-    return ByteWriter.encode(
-        writer -> {
-          writer.eightBytes(revision);
-          if (revision != 0) {
-            writer.fourBytes(users).fourBytes(roles).raw(settings.encode());
-          }
-        });
+    return ByteWriter.encode(writer -> {
+      writer.eightBytes(revision);
+      if (revision != 0) {
+        writer.fourBytes(users).fourBytes(roles).raw(settings.encode());
+      }
+    });
   }
 
   /** Returns the first piece of a state with zeros in place of the secrets of its token keys. */

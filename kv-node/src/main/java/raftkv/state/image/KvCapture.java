@@ -51,11 +51,10 @@ public record KvCapture(
   @Override
   public long currentValueBytes() {
     long[] bytes = {0};
-    entries.scan(
-        entry -> {
-          bytes[0] += entry.handle() == null ? 0 : entry.valueLength();
-          return true;
-        });
+    entries.scan(entry -> {
+      bytes[0] += entry.handle() == null ? 0 : entry.valueLength();
+      return true;
+    });
     return bytes[0];
   }
 

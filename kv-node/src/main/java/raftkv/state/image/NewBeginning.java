@@ -60,14 +60,13 @@ public final class NewBeginning {
     modelLimits = model == null ? null : model.limits().withHeapsOf(List.of());
     entries = new ArrayList<>(Math.toIntExact(old.entries().count()));
     old.entries()
-        .scan(
-            entry -> {
-              if (filter.test(entry)) {
-                entries.add(entry);
-                sum.add(entry);
-              }
-              return true;
-            });
+        .scan(entry -> {
+          if (filter.test(entry)) {
+            entries.add(entry);
+            sum.add(entry);
+          }
+          return true;
+        });
     keptLeases = model == null ? List.of() : leasesOf(entries, model.leasesInOrder());
   }
 

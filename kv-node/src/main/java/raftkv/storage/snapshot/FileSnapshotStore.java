@@ -182,11 +182,10 @@ public final class FileSnapshotStore implements SnapshotStore {
     }
     SnapshotReceiver next =
         new SnapshotReceiver(values, worker, offered, this::replaceAllBy, leftovers);
-    worker.execute(
-        () -> {
-          freeSpaceFor(budget -> budget.missingForSnapshot(offered.sizeBytes(), 0) == 0);
-          next.begin(readers.checking().get(), present);
-        });
+    worker.execute(() -> {
+      freeSpaceFor(budget -> budget.missingForSnapshot(offered.sizeBytes(), 0) == 0);
+      next.begin(readers.checking().get(), present);
+    });
     incoming = next;
     return next;
   }
@@ -198,26 +197,24 @@ public final class FileSnapshotStore implements SnapshotStore {
     StoredSnapshot next = Check.present(stored.at(position), "a snapshot that is loaded is stored");
     // Not on the worker: the log is dropped meanwhile, and readers of the old state need it.
     values.references().replaceLive(next.valueFiles());
-    worker.execute(
-        () -> {
-          String name = SnapshotNames.of(position);
-          try (SnapshotFileReader reading =
-              new SnapshotFileReader(
-                  disk.open(name), new SnapshotParser(readers.building().get()))) {
-            loaded.accept(read(reading));
-            prune(KEPT);
-          } catch (IOException | DamagedSnapshot e) {
-            if (e instanceof IOException error && Shortages.of(error) != null) {
-              throttle.retry(() -> load(file, loaded, failed));
-            } else {
-              failed.accept(
-                  new StorageFailure(
-                      ExitCode.WRITE_FAILED,
-                      disk.describe(name) + " cannot be read back: " + e.getMessage(),
-                      e));
-            }
-          }
-        });
+    worker.execute(() -> {
+      String name = SnapshotNames.of(position);
+      try (SnapshotFileReader reading =
+          new SnapshotFileReader(disk.open(name), new SnapshotParser(readers.building().get()))) {
+        loaded.accept(read(reading));
+        prune(KEPT);
+      } catch (IOException | DamagedSnapshot e) {
+        if (e instanceof IOException error && Shortages.of(error) != null) {
+          throttle.retry(() -> load(file, loaded, failed));
+        } else {
+          failed.accept(
+              new StorageFailure(
+                  ExitCode.WRITE_FAILED,
+                  disk.describe(name) + " cannot be read back: " + e.getMessage(),
+                  e));
+        }
+      }
+    });
   }
 
   private StateImage read(SnapshotFileReader file) throws IOException, DamagedSnapshot {

@@ -81,12 +81,11 @@ final class SnapshotParser {
 
   /** Reads a checkpoint, whose handles must all be in these files. */
   void acceptHandles(Set<Long> files) {
-    reader.acceptHandles(
-        handle -> {
-          if (!files.contains(ValueLocation.file(handle.location()))) {
-            throw new IllegalArgumentException("a value's file is missing from the manifest");
-          }
-        });
+    reader.acceptHandles(handle -> {
+      if (!files.contains(ValueLocation.file(handle.location()))) {
+        throw new IllegalArgumentException("a value's file is missing from the manifest");
+      }
+    });
   }
 
   /** Takes the next bytes of the file. */

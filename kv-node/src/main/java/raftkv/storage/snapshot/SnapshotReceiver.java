@@ -90,24 +90,22 @@ final class SnapshotReceiver implements Incoming {
 
   @Override
   public void whenAdmitted(Runnable admitted, Consumer<Received.Refused> refused) {
-    worker.execute(
-        () -> {
-          whenRefused = refused;
-          if (refusal == null) {
-            admitted.run();
-          } else {
-            refused.accept(refusal);
-          }
-        });
+    worker.execute(() -> {
+      whenRefused = refused;
+      if (refusal == null) {
+        admitted.run();
+      } else {
+        refused.accept(refusal);
+      }
+    });
   }
 
   @Override
   public void take(Bytes piece, Runnable next) {
-    worker.execute(
-        () -> {
-          write(piece);
-          next.run();
-        });
+    worker.execute(() -> {
+      write(piece);
+      next.run();
+    });
   }
 
   @Override

@@ -50,16 +50,15 @@ final class SnapshotScan implements SnapshotStore.Scan {
 
   @Override
   public void next(Consumer<Boolean> hasMore) {
-    worker.execute(
-        () -> {
-          StoredSnapshot file = left.peek();
-          if (file != null && !(stored.isCurrent(file) && step(file))) {
-            QuietCleanup.close(reading);
-            reading = null;
-            left.remove();
-          }
-          hasMore.accept(!left.isEmpty());
-        });
+    worker.execute(() -> {
+      StoredSnapshot file = left.peek();
+      if (file != null && !(stored.isCurrent(file) && step(file))) {
+        QuietCleanup.close(reading);
+        reading = null;
+        left.remove();
+      }
+      hasMore.accept(!left.isEmpty());
+    });
   }
 
   /** Returns whether more of the file is left to read. */

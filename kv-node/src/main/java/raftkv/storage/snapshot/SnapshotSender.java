@@ -93,16 +93,15 @@ final class SnapshotSender implements SnapshotSource {
 
   @Override
   public void close() {
-    worker.execute(
-        () -> {
-          if (!closed) {
-            closed = true;
-            QuietCleanup.close(expanded);
-            QuietCleanup.close(reading);
-            values.references().release(this);
-            whenClosed.run();
-          }
-        });
+    worker.execute(() -> {
+      if (!closed) {
+        closed = true;
+        QuietCleanup.close(expanded);
+        QuietCleanup.close(reading);
+        values.references().release(this);
+        whenClosed.run();
+      }
+    });
   }
 
   private @Nullable Bytes read(long offset, int maxBytes) {

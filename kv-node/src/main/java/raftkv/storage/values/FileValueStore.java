@@ -39,14 +39,13 @@ public final class FileValueStore implements ValueStore {
   public Worker reading(Worker worker) {
     return task -> {
       Pin pin = pin();
-      worker.execute(
-          () -> {
-            try {
-              ValueScope.run(source, task);
-            } finally {
-              pin.release();
-            }
-          });
+      worker.execute(() -> {
+        try {
+          ValueScope.run(source, task);
+        } finally {
+          pin.release();
+        }
+      });
     };
   }
 

@@ -46,12 +46,11 @@ public final class ReadResources {
   /** Wraps the worker that writes and fsyncs the WAL, so that readers make way for its tasks. */
   public Worker preferring(Worker wal) {
     return task ->
-        wal.execute(
-            () -> {
-              walIsBusy = true;
-              task.run();
-              walIsBusy = false;
-            });
+        wal.execute(() -> {
+          walIsBusy = true;
+          task.run();
+          walIsBusy = false;
+        });
   }
 
   int depth() {

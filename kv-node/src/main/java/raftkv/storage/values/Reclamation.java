@@ -96,13 +96,12 @@ public final class Reclamation implements AutoCloseable {
 
   private void chooseVictims() {
     List<ReclaimPolicy.Usage> candidates = new ArrayList<>();
-    liveBytes.forEach(
-        (file, bytes) -> {
-          // Files that are being sent cannot be deleted, so copies would only take more space.
-          if (files.sizeOf(file) > 0 && !files.references().isBeingSent(file)) {
-            candidates.add(new ReclaimPolicy.Usage(file, files.sizeOf(file), bytes[0]));
-          }
-        });
+    liveBytes.forEach((file, bytes) -> {
+      // Files that are being sent cannot be deleted, so copies would only take more space.
+      if (files.sizeOf(file) > 0 && !files.references().isBeingSent(file)) {
+        candidates.add(new ReclaimPolicy.Usage(file, files.sizeOf(file), bytes[0]));
+      }
+    });
     victims = ReclaimPolicy.victims(files.space().measure(), candidates);
     if (liveBytes.containsKey(ValueLocation.file(ValueLocation.NONE))) {
       victims.add(ValueLocation.file(ValueLocation.NONE));

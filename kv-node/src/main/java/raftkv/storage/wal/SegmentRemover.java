@@ -50,12 +50,11 @@ final class SegmentRemover {
    */
   void remove(long fromSegment, long toSegmentExclusive) {
     if (fromSegment < toSegmentExclusive) {
-      fileWorker.execute(
-          () -> {
-            next = next == kept ? fromSegment : next;
-            kept = toSegmentExclusive;
-            deleteAll();
-          });
+      fileWorker.execute(() -> {
+        next = next == kept ? fromSegment : next;
+        kept = toSegmentExclusive;
+        deleteAll();
+      });
     }
   }
 

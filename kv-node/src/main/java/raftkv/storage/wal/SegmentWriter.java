@@ -159,12 +159,11 @@ final class SegmentWriter implements AutoCloseable {
     marked = false;
     writeAt(position, group.take());
     force();
-    steps.add(
-        () -> {
-          resets.forEach(starts::resetTo);
-          resets.clear();
-          index.durableThrough(state.last().index());
-        });
+    steps.add(() -> {
+      resets.forEach(starts::resetTo);
+      resets.clear();
+      index.durableThrough(state.last().index());
+    });
     resume();
   }
 
@@ -228,18 +227,16 @@ final class SegmentWriter implements AutoCloseable {
   void enter(long number) {
     ByteBuffer sector = ByteBuffer.allocateDirect(Layout.SECTOR);
     steps.add(() -> openNext(number));
-    steps.add(
-        () -> {
-          segmentSizeBytes = sizeOf(opened());
-          chain = header().encode(sector);
-        });
+    steps.add(() -> {
+      segmentSizeBytes = sizeOf(opened());
+      chain = header().encode(sector);
+    });
     writeAt(0, sector);
     force();
-    steps.add(
-        () -> {
-          starts.entered(number, state.last());
-          marked = false;
-        });
+    steps.add(() -> {
+      starts.entered(number, state.last());
+      marked = false;
+    });
     resume();
   }
 
@@ -342,15 +339,14 @@ final class SegmentWriter implements AutoCloseable {
   }
 
   private void writeAt(int offset, ByteBuffer bytes) {
-    steps.add(
-        () -> {
-          try {
-            opened().write(new ByteBuffer[] {bytes.duplicate()}, offset);
-          } catch (IOException e) {
-            throw failed("write", offset, e);
-          }
-          position = offset + bytes.remaining();
-        });
+    steps.add(() -> {
+      try {
+        opened().write(new ByteBuffer[] {bytes.duplicate()}, offset);
+      } catch (IOException e) {
+        throw failed("write", offset, e);
+      }
+      position = offset + bytes.remaining();
+    });
   }
 
   /**
@@ -358,14 +354,13 @@ final class SegmentWriter implements AutoCloseable {
    * (safety rule 6.10).
    */
   private void force() {
-    steps.add(
-        () -> {
-          try {
-            opened().force();
-          } catch (IOException e) {
-            throw Segments.writeFailed("fsync", describe(), position, e);
-          }
-        });
+    steps.add(() -> {
+      try {
+        opened().force();
+      } catch (IOException e) {
+        throw Segments.writeFailed("fsync", describe(), position, e);
+      }
+    });
   }
 
   private RuntimeException failed(String call, int offset, IOException error) {

@@ -178,11 +178,10 @@ public final class SegmentedWal implements LogStore {
    */
   @Override
   public void compact(long throughIndex) {
-    diskWorker.execute(
-        () -> {
-          compactThrough = throughIndex;
-          guarded(this::compactNow);
-        });
+    diskWorker.execute(() -> {
+      compactThrough = throughIndex;
+      guarded(this::compactNow);
+    });
   }
 
   private void compactNow() {
@@ -268,38 +267,35 @@ public final class SegmentedWal implements LogStore {
   public void beginClose(Runnable closed) {
     preparer.stop();
     remover.stop();
-    fileWorker.execute(
-        () ->
-            diskWorker.execute(
-                () -> {
-                  try {
-                    finish();
-                  } finally {
-                    closed.run();
-                  }
-                }));
+    fileWorker.execute(() ->
+        diskWorker.execute(() -> {
+          try {
+            finish();
+          } finally {
+            closed.run();
+          }
+        }));
   }
 
   private void drain() {
-    guarded(
-        () -> {
-          resume();
-          groupCommit.takeQueued();
-          while (!groupCommit.isEmpty()) {
-            long segment = writer.segment();
-            if (!groupCommit.fits() && !maybeRoll()) {
-              return; // continues when the next segment is prepared
-            }
-            groupCommit.commitGroup();
-            if (writer.segment() > segment && compactThrough > 0) {
-              compactNow(); // a peer's snapshot may have overtaken the queued writes
-            }
-            countRoom();
-            lastBatchNanos = timer.nowNanos();
-            groupCommit.takeQueued();
-          }
-          armIdleTimer();
-        });
+    guarded(() -> {
+      resume();
+      groupCommit.takeQueued();
+      while (!groupCommit.isEmpty()) {
+        long segment = writer.segment();
+        if (!groupCommit.fits() && !maybeRoll()) {
+          return; // continues when the next segment is prepared
+        }
+        groupCommit.commitGroup();
+        if (writer.segment() > segment && compactThrough > 0) {
+          compactNow(); // a peer's snapshot may have overtaken the queued writes
+        }
+        countRoom();
+        lastBatchNanos = timer.nowNanos();
+        groupCommit.takeQueued();
+      }
+      armIdleTimer();
+    });
   }
 
   /** First completes the write that a shortage has interrupted. */

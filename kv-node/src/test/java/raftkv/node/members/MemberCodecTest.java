@@ -104,18 +104,17 @@ final class MemberCodecTest {
     MemberProgress progress = new MemberProgress(-1, true, 3, 4, text);
     List<MemberStatus> members =
         IntStream.rangeClosed(1, size)
-            .mapToObj(
-                id ->
-                    new MemberStatus(
-                        new NodeId(id),
-                        id == 1,
-                        text,
-                        5,
-                        6,
-                        id > 1,
-                        address,
-                        MemberRole.REPLICA,
-                        progress))
+            .mapToObj(id ->
+                new MemberStatus(
+                    new NodeId(id),
+                    id == 1,
+                    text,
+                    5,
+                    6,
+                    id > 1,
+                    address,
+                    MemberRole.REPLICA,
+                    progress))
             .toList();
     ConfigurationStatus configuration = new ConfigurationStatus(812, size, -1, text, List.of(LAST));
     return Outcome.of(new MemberResult(LAST, true, new MemberList(configuration, members)));

@@ -58,11 +58,10 @@ class InboxTest {
   @Test
   void manyArrivalsScheduleOneTurn() {
     Inbox inbox = inbox(10, 1_000, 10, 10);
-    inbox.onArrival(
-        () -> {
-          turns.add("turn");
-          inbox.turnBegins();
-        });
+    inbox.onArrival(() -> {
+      turns.add("turn");
+      inbox.turnBegins();
+    });
     for (int i = 0; i < 5; i++) {
       inbox.persisted(i);
       inbox.fromPeer(PEER, digest(i), 1);
@@ -120,14 +119,13 @@ class InboxTest {
   @Test
   void arrivalDuringATurnSchedulesAnother() {
     Inbox inbox = inbox(10, 1_000, 10, 10);
-    inbox.onArrival(
-        () -> {
-          inbox.turnBegins();
-          turns.add("turn");
-          if (turns.size() == 1) {
-            inbox.persisted(1);
-          }
-        });
+    inbox.onArrival(() -> {
+      inbox.turnBegins();
+      turns.add("turn");
+      if (turns.size() == 1) {
+        inbox.persisted(1);
+      }
+    });
     time.pass(1);
 
     assertThat(turns).hasSize(2);

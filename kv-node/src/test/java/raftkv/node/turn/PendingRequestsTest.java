@@ -20,11 +20,10 @@ class PendingRequestsTest {
   }
 
   private PendingRequest<String> request(String name) {
-    return new PendingRequest<>(
-        outcome -> {
-          Refusal refusal = outcome.refusal();
-          answers.add(name + " " + (refusal == null ? outcome.get() : refusal.reason()));
-        });
+    return new PendingRequest<>(outcome -> {
+      Refusal refusal = outcome.refusal();
+      answers.add(name + " " + (refusal == null ? outcome.get() : refusal.reason()));
+    });
   }
 
   private PendingRequest<String> admitted(String name, long deadlineNanos) {
@@ -92,11 +91,10 @@ class PendingRequestsTest {
   @Test
   void callbackCannotChangeTheOutcomeOfTheOthers() {
     table.admit(
-        new PendingRequest<>(
-            outcome -> {
-              table.finishAll(Outcome.of("second"));
-              admitted("c", 10);
-            }),
+        new PendingRequest<>(outcome -> {
+          table.finishAll(Outcome.of("second"));
+          admitted("c", 10);
+        }),
         10);
     admitted("b", 10);
 

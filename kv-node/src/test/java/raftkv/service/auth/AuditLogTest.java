@@ -45,7 +45,8 @@ class AuditLogTest {
             """
             {"time":"1970-01-01T00:00:01Z","event":"change","method":"m","user":"root",\
             "address":"::1","request":{"role":"r\\n\\"\\u202e","key":"k\\u00ff","range_end":"",\
-            "access":"READ"},"outcome":"UNKNOWN"}""",
+            "access":"READ"},"outcome":"UNKNOWN"}\
+            """,
             "response");
   }
 

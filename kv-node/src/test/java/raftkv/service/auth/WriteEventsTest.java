@@ -79,7 +79,8 @@ class WriteEventsTest {
         .isEqualTo(
             """
             {"time":"1970-01-01T00:00:01Z","event":"write_summary","requests":%d,\
-            "first_index":%d,"last_index":1000}"""
+            "first_index":%d,"last_index":1000}\
+            """
                 .formatted(1_001 - listed, listed + 1));
     assertThat(lines.get(1)).endsWith("\"requests\":1,\"first_index\":1001,\"last_index\":1001}");
     assertThat(lines.get(2)).contains("\"index\":1002,");

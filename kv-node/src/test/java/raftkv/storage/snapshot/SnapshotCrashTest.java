@@ -40,13 +40,12 @@ final class SnapshotCrashTest {
 
     private boolean endsBefore(int calls) {
       int[] left = {calls};
-      disk.guard(
-          call -> {
-            boolean changes = call.matches("(write|force|create|rename|delete|lock|unlock) .*");
-            if (changes && left[0]-- == 0) {
-              throw new PowerCut(call);
-            }
-          });
+      disk.guard(call -> {
+        boolean changes = call.matches("(write|force|create|rename|delete|lock|unlock) .*");
+        if (changes && left[0]-- == 0) {
+          throw new PowerCut(call);
+        }
+      });
       try {
         live();
         return true;

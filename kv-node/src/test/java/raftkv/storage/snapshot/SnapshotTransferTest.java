@@ -145,11 +145,10 @@ final class SnapshotTransferTest {
     node.run();
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return built.stream().allMatch(reader -> reader.refersTo(null));
-            });
+        .until(() -> {
+          System.gc();
+          return built.stream().allMatch(reader -> reader.refersTo(null));
+        });
     assertThat(List.of(whole, abandoned)).as("still held, as the store does").hasSize(2);
   }
 
@@ -185,12 +184,11 @@ final class SnapshotTransferTest {
   @Test
   void aPartThatCannotBeDeletedOnAFullDiskGoesWithTheNextCheckpoint() throws IOException {
     SnapshotFile file = sender.saved(30);
-    disk.guard(
-        call -> {
-          if (call.startsWith("write") || call.startsWith("delete")) {
-            throw new IOException("No space left on device");
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("write") || call.startsWith("delete")) {
+        throw new IOException("No space left on device");
+      }
+    });
     node.receive(sender, file, 1_000);
     disk.guard(ignored -> {});
     assertThat(disk.list()).anyMatch(SnapshotNames::isUnfinished);

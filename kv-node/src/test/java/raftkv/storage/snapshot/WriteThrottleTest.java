@@ -62,12 +62,11 @@ final class WriteThrottleTest {
   private void steps(int left, long tookNanos) {
     if (left > 0) {
       logWrites += isLogBusy ? 1 : 0;
-      throttle.next(
-          () -> {
-            begun.add(loop.now);
-            loop.now += tookNanos;
-            steps(left - 1, tookNanos);
-          });
+      throttle.next(() -> {
+        begun.add(loop.now);
+        loop.now += tookNanos;
+        steps(left - 1, tookNanos);
+      });
     }
   }
 

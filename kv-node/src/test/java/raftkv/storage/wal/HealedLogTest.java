@@ -109,12 +109,11 @@ final class HealedLogTest {
         MemoryDisk disk = disk();
         String page = "read " + name + " " + at + "+" + PAGE;
         String whole = "read " + name + " 0+" + intact(name).length;
-        disk.guard(
-            call -> {
-              if (call.equals(page) || call.equals(whole)) {
-                throw new IOException("Input/output error");
-              }
-            });
+        disk.guard(call -> {
+          if (call.equals(page) || call.equals(whole)) {
+            throw new IOException("Input/output error");
+          }
+        });
         heal("unreadable page in " + name + " at " + at, disk);
       }
     }
@@ -239,15 +238,14 @@ final class HealedLogTest {
     DataDirectory directory = DataDirectory.open(disk, WalFixture.NODE, warning -> {});
     DamagedLog damaged = DamagedLog.examine(directory, WalFixture.SMALL, null);
     int[] found = new int[2];
-    disk.guard(
-        call -> {
-          if (call.matches("(write|force|create|rename|delete) .*")) {
-            for (PowerCutOutcome outcome : PowerCutOutcomes.of(disk, 6)) {
-              boolean whole = isWhole(call + ", " + outcome, disk.afterPowerCut(outcome));
-              found[whole ? 1 : 0]++;
-            }
-          }
-        });
+    disk.guard(call -> {
+      if (call.matches("(write|force|create|rename|delete) .*")) {
+        for (PowerCutOutcome outcome : PowerCutOutcomes.of(disk, 6)) {
+          boolean whole = isWhole(call + ", " + outcome, disk.afterPowerCut(outcome));
+          found[whole ? 1 : 0]++;
+        }
+      }
+    });
 
     damaged.replaceBy(filled(damaged.fragments()), warning -> {});
 
@@ -294,14 +292,13 @@ final class HealedLogTest {
     DamagedLog damaged = examine(disk, snapshot);
     LogFragments fragments = damaged.fragments();
     assertThat(fragments.entries()).as("behind %s", covered).containsExactlyElementsOf(behind);
-    disk.guard(
-        call -> {
-          if (call.matches("(write|force|create|rename|delete) .*")) {
-            for (PowerCutOutcome outcome : PowerCutOutcomes.of(disk, 4)) {
-              checkBehind(call + ", " + outcome, disk.afterPowerCut(outcome), snapshot, behind);
-            }
-          }
-        });
+    disk.guard(call -> {
+      if (call.matches("(write|force|create|rename|delete) .*")) {
+        for (PowerCutOutcome outcome : PowerCutOutcomes.of(disk, 4)) {
+          checkBehind(call + ", " + outcome, disk.afterPowerCut(outcome), snapshot, behind);
+        }
+      }
+    });
 
     damaged.replaceBy(fragments, warning -> {});
 

@@ -107,14 +107,13 @@ final class LogIndexTest {
     log.appendAndRun(write(1, term(1), written, 0));
     log.close();
     flip(7);
-    disk.guard(
-        call -> {
-          if (call.matches("(force|create|rename|delete) .*")) {
-            for (PowerCutOutcome outcome : PowerCutOutcomes.of(disk, 4)) {
-              assertThat(repair(disk.afterPowerCut(outcome), written)).as(call).isEqualTo(written);
-            }
-          }
-        });
+    disk.guard(call -> {
+      if (call.matches("(force|create|rename|delete) .*")) {
+        for (PowerCutOutcome outcome : PowerCutOutcomes.of(disk, 4)) {
+          assertThat(repair(disk.afterPowerCut(outcome), written)).as(call).isEqualTo(written);
+        }
+      }
+    });
 
     assertThat(repair(disk, written)).isEqualTo(written);
 

@@ -65,12 +65,11 @@ final class SegmentedWalTest {
 
   @Test
   void reportsNothingBeforeTheForce() {
-    disk.guard(
-        call -> {
-          if (call.startsWith("force")) {
-            assertThat(node.persisted).isEmpty();
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("force")) {
+        assertThat(node.persisted).isEmpty();
+      }
+    });
 
     node.appendAndRun(write(1, term(1), entries(1, 1, 1, 10), 0));
 
@@ -206,25 +205,23 @@ final class SegmentedWalTest {
   @Test
   void treatsAnErrorOnAFullDiskAsAShortageAndFreesTheSpace() {
     String unfinished = "segment-0000000004.wal.tmp";
-    disk.guard(
-        call -> {
-          if (call.startsWith("write " + unfinished)) {
-            disk.freeSpace(1000);
-            throw new IOException("No space left on device");
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("write " + unfinished)) {
+        disk.freeSpace(1000);
+        throw new IOException("No space left on device");
+      }
+    });
     node.appendAndRun(write(1, term(1), entries(1, 65, 1, 3000), 0));
     assertThat(node.persisted).isEmpty();
     assertThat(node.warnings)
         .containsExactly(
             "disk/segment-0000000004.wal cannot be prepared: "
                 + "No space left on device (IOException); retrying");
-    disk.guard(
-        call -> {
-          if (call.equals("delete " + unfinished)) {
-            disk.freeSpace(1 << 30);
-          }
-        });
+    disk.guard(call -> {
+      if (call.equals("delete " + unfinished)) {
+        disk.freeSpace(1 << 30);
+      }
+    });
 
     node.pass(CONFIG.retryNanos());
 
@@ -258,12 +255,11 @@ final class SegmentedWalTest {
       WalFixture wal = new WalFixture(scarce, CONFIG);
       wal.run();
       int[] left = {calls};
-      scarce.guard(
-          call -> {
-            if (call.matches("(write|open|create|rename|delete) .*") && left[0]-- <= 0) {
-              throw new IOException("Too many open files");
-            }
-          });
+      scarce.guard(call -> {
+        if (call.matches("(write|open|create|rename|delete) .*") && left[0]-- <= 0) {
+          throw new IOException("Too many open files");
+        }
+      });
       LongStream.rangeClosed(1, 12)
           .forEach(i -> wal.appendAndRun(write(i, term(i), entries(i, 1, i, 12_000), 0)));
       wal.pass(IDLE);
@@ -405,12 +401,11 @@ final class SegmentedWalTest {
   @Test
   void aBriefLackOfSpaceDoesNotRejectWritesForever() {
     node.run();
-    disk.guard(
-        call -> {
-          if (call.startsWith("force segment-0000000004")) {
-            disk.freeSpace(0);
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("force segment-0000000004")) {
+        disk.freeSpace(0);
+      }
+    });
     node.appendAndRun(write(1, term(1), entries(1, 21, 1, 3000), 0));
     assertThat(node.wal.room(0)).isEqualTo(LogCapacity.RESERVE);
     disk.guard(call -> {});
@@ -496,12 +491,11 @@ final class SegmentedWalTest {
       WalFixture wal = new WalFixture(broken, CONFIG);
       wal.run();
       int[] left = {failing};
-      broken.guard(
-          call -> {
-            if (call.matches("(write|force|create|rename) .*") && left[0]-- <= 0) {
-              throw new IOException("no luck");
-            }
-          });
+      broken.guard(call -> {
+        if (call.matches("(write|force|create|rename) .*") && left[0]-- <= 0) {
+          throw new IOException("no luck");
+        }
+      });
 
       LongStream.rangeClosed(1, 12)
           .forEach(i -> wal.appendAndRun(write(i, term(i), entries(i, 1, i, 12_000), 0)));
@@ -540,12 +534,11 @@ final class SegmentedWalTest {
 
   private void failing(String callBegin, long freeSpace) {
     disk.freeSpace(freeSpace);
-    disk.guard(
-        call -> {
-          if (call.startsWith(callBegin + " ") || call.equals(callBegin)) {
-            throw new IOException("no luck");
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith(callBegin + " ") || call.equals(callBegin)) {
+        throw new IOException("no luck");
+      }
+    });
   }
 
   private List<String> calls() {

@@ -96,12 +96,11 @@ final class UnopenedSegmentTest {
   }
 
   private static void deny(MemoryDisk disk, String denied, String file) {
-    disk.guard(
-        call -> {
-          if (call.equals(denied)) {
-            throw new AccessDeniedException(file);
-          }
-        });
+    disk.guard(call -> {
+      if (call.equals(denied)) {
+        throw new AccessDeniedException(file);
+      }
+    });
   }
 
   private void refused(MemoryDisk disk, String what, ThrowingCallable start) {

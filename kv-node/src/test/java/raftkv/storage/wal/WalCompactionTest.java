@@ -124,12 +124,11 @@ final class WalCompactionTest {
     append(write(++ticket, term(1), entries(1, 12, 1, 3000), 5));
     append(cut(++ticket, term(2), 6, entries(6, 20, 2, 3000), 8));
     int[] left = {2};
-    disk.guard(
-        call -> {
-          if (call.startsWith("delete ") && left[0]-- == 0) {
-            throw new PowerCut(call);
-          }
-        });
+    disk.guard(call -> {
+      if (call.startsWith("delete ") && left[0]-- == 0) {
+        throw new PowerCut(call);
+      }
+    });
     try {
       compact(20);
     } catch (PowerCut expected) {
@@ -225,12 +224,11 @@ final class WalCompactionTest {
     states = new PromisedStates();
     ticket = 0;
     int[] left = {calls};
-    disk.guard(
-        call -> {
-          if (call.matches(CHANGING) && left[0]-- == 0) {
-            throw new PowerCut(call);
-          }
-        });
+    disk.guard(call -> {
+      if (call.matches(CHANGING) && left[0]-- == 0) {
+        throw new PowerCut(call);
+      }
+    });
     try {
       live();
       return true;

@@ -144,13 +144,12 @@ final class WalCrashTest {
    */
   private static boolean endsBefore(MemoryDisk disk, int calls, Runnable work) {
     int[] left = {calls};
-    disk.guard(
-        call -> {
-          boolean changes = call.matches("(write|force|create|rename|delete|lock|unlock) .*");
-          if (changes && left[0]-- == 0) {
-            throw new PowerCut(call);
-          }
-        });
+    disk.guard(call -> {
+      boolean changes = call.matches("(write|force|create|rename|delete|lock|unlock) .*");
+      if (changes && left[0]-- == 0) {
+        throw new PowerCut(call);
+      }
+    });
     try {
       work.run();
       return true;

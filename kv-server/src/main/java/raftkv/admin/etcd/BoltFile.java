@@ -65,12 +65,11 @@ final class BoltFile {
     byte[] wanted = name.getBytes(StandardCharsets.US_ASCII);
     List<Extent> found = new ArrayList<>();
     Scan scan =
-        new Scan(
-            (key, value) -> {
-              if (Arrays.equals(key, wanted)) {
-                found.add(value);
-              }
-            });
+        new Scan((key, value) -> {
+          if (Arrays.equals(key, wanted)) {
+            found.add(value);
+          }
+        });
     scan.visit(scan.page(meta.rootPage(), 0), 1);
     return found.isEmpty() ? null : found.get(0);
   }

@@ -59,11 +59,10 @@ final class ValueCheck {
     endPass();
     machine
         .now()
-        .scan(
-            entry -> {
-              check(entry, "current");
-              return true;
-            });
+        .scan(entry -> {
+          check(entry, "current");
+          return true;
+        });
     History.View history = machine.history();
     if (history != null) {
       for (long number = history.first; number < history.end; number++) {

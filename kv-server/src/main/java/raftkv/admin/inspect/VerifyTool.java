@@ -310,12 +310,11 @@ public record VerifyTool(
       snapshot(
           files,
           name,
-          printer.andThen(
-              line -> {
-                if (line.kind().equals(SnapshotDump.MANIFEST)) {
-                  checkpoints.add(name);
-                }
-              }));
+          printer.andThen(line -> {
+            if (line.kind().equals(SnapshotDump.MANIFEST)) {
+              checkpoints.add(name);
+            }
+          }));
     }
     boolean opens =
         owner != null && contents(new OverlayDisk(files), owner, checkpoints, printer, progress);

@@ -17,15 +17,14 @@ public final class EtcdConfig {
 
   /** An empty value stands for the default, as in etcd's sample file. */
   EtcdConfig(Map<String, String> settings) {
-    settings.forEach(
-        (name, value) -> {
-          if (value.strip().codePoints().anyMatch(Character::isISOControl)) {
-            throw error("etcd's " + name + " contains a line break or another control character");
-          }
-          if (!value.isBlank()) {
-            values.put(name, value.strip());
-          }
-        });
+    settings.forEach((name, value) -> {
+      if (value.strip().codePoints().anyMatch(Character::isISOControl)) {
+        throw error("etcd's " + name + " contains a line break or another control character");
+      }
+      if (!value.isBlank()) {
+        values.put(name, value.strip());
+      }
+    });
     remaining = new TreeMap<>(values);
   }
 

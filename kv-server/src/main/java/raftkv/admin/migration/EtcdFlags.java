@@ -13,11 +13,10 @@ public final class EtcdFlags {
   record Row(String flags, String advice) {
     boolean matches(String flag) {
       return List.of(flags.split(" ")).stream()
-          .anyMatch(
-              each ->
-                  each.endsWith("*")
-                      ? flag.startsWith(each.substring(0, each.length() - 1))
-                      : flag.equals(each));
+          .anyMatch(each ->
+              each.endsWith("*")
+                  ? flag.startsWith(each.substring(0, each.length() - 1))
+                  : flag.equals(each));
     }
   }
 

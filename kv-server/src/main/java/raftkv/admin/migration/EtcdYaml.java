@@ -53,25 +53,23 @@ final class EtcdYaml {
   /** The settings of a configuration file, by the names of their flags. */
   Map<String, String> settings() {
     Map<String, String> settings = new TreeMap<>();
-    root.forEach(
-        (name, value) -> {
-          switch (name) {
-            case "client-transport-security" -> addSecurity(value, "", "client", settings);
-            case "peer-transport-security" -> addSecurity(value, "peer-", "peer", settings);
-            default -> add(name, value, settings);
-          }
-        });
+    root.forEach((name, value) -> {
+      switch (name) {
+        case "client-transport-security" -> addSecurity(value, "", "client", settings);
+        case "peer-transport-security" -> addSecurity(value, "peer-", "peer", settings);
+        default -> add(name, value, settings);
+      }
+    });
     return settings;
   }
 
   private void addSecurity(Node section, String prefix, String side, Map<String, String> settings) {
     fields(section)
-        .forEach(
-            (name, value) ->
-                add(
-                    name.startsWith("allowed-") ? side + "-cert-" + name : prefix + name,
-                    value,
-                    settings));
+        .forEach((name, value) ->
+            add(
+                name.startsWith("allowed-") ? side + "-cert-" + name : prefix + name,
+                value,
+                settings));
   }
 
   /** etcd ignores a TLS setting outside its section, so that one must not win here. */

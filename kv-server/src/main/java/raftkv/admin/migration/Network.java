@@ -83,9 +83,8 @@ final class Network {
     List<String> urls = etcd.list(name, otherwise);
     urls.stream()
         .filter(Url::isSocket)
-        .forEach(
-            url ->
-                plan.block("Nodes have no Unix socket. Move the clients of " + url + " to TCP."));
+        .forEach(url ->
+            plan.block("Nodes have no Unix socket. Move the clients of " + url + " to TCP."));
     return Url.parse(name, urls);
   }
 

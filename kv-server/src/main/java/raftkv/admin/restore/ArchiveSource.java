@@ -190,15 +190,14 @@ final class ArchiveSource implements RestoreSource {
     progress.begin(
         "copying values", taken == null ? machine().storedValueBytes() : taken.currentValueBytes());
     (taken == null ? machine().now() : taken.entries())
-        .scan(
-            entry -> {
-              ValueHandle handle = entry.handle();
-              if (handle != null) {
-                target.accept(handle, replay.valueOf(handle));
-                progress.advance(handle.length());
-              }
-              return true;
-            });
+        .scan(entry -> {
+          ValueHandle handle = entry.handle();
+          if (handle != null) {
+            target.accept(handle, replay.valueOf(handle));
+            progress.advance(handle.length());
+          }
+          return true;
+        });
   }
 
   @Override

@@ -231,14 +231,13 @@ public final class DirectorySource implements RestoreSource {
     progress.begin("copying values", machine().storedValueBytes());
     machine()
         .now()
-        .scan(
-            entry -> {
-              ValueHandle handle = entry.handle();
-              if (handle != null) {
-                target.accept(handle, valueOf(entry, handle));
-              }
-              return true;
-            });
+        .scan(entry -> {
+          ValueHandle handle = entry.handle();
+          if (handle != null) {
+            target.accept(handle, valueOf(entry, handle));
+          }
+          return true;
+        });
   }
 
   private byte[] valueOf(KvEntry entry, ValueHandle handle) {

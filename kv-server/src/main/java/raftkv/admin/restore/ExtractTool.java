@@ -115,12 +115,11 @@ public final class ExtractTool {
         progress.nameOf(file)
             + " is neither a backup nor an archive: restore it, and use 'kv-cli export'");
     KvStateReader reader =
-        KvStateReader.reporting(
-            entry -> {
-              if (keys.contains(entry.keyArray()) && isPermanent(entry)) {
-                write(entry, entry.valueArray());
-              }
-            });
+        KvStateReader.reporting(entry -> {
+          if (keys.contains(entry.keyArray()) && isPermanent(entry)) {
+            write(entry, entry.valueArray());
+          }
+        });
     return BackupSource.verify(file, progress, reader).file().meta().lastIncluded().index();
   }
 

@@ -99,16 +99,15 @@ final class UncertainKeys {
       Bytes client = identity == null ? Bytes.EMPTY : Bytes.wrap(identity.clientId().toByteArray());
       // A retry of a lost request is no longer known as one, and may replace a newer value.
       boolean mayBeRetry = identity != null && identity.sessionStart() < lostIndex;
-      keys.forEach(
-          (key, stored) -> {
-            Bytes previous = writers.put(key, client);
-            boolean overtakes = mayBeRetry && previous != null && !previous.equals(client);
-            if (conditional || overtakes || !tookEffect(key, stored)) {
-              uncertain.add(key);
-            } else {
-              uncertain.remove(key);
-            }
-          });
+      keys.forEach((key, stored) -> {
+        Bytes previous = writers.put(key, client);
+        boolean overtakes = mayBeRetry && previous != null && !previous.equals(client);
+        if (conditional || overtakes || !tookEffect(key, stored)) {
+          uncertain.add(key);
+        } else {
+          uncertain.remove(key);
+        }
+      });
     }
   }
 

@@ -260,15 +260,13 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
       return;
     }
     Call<AuthRoleGrantPermissionResponse> call = node.call(observer);
-    call.run(
-        () ->
-            users.change(
-                new AuthChange.GrantPermission(
-                    request.getName(), AuthMessages.permission(request.getPerm())),
-                deadline(),
-                call,
-                () ->
-                    AuthRoleGrantPermissionResponse.newBuilder().setHeader(node.header()).build()));
+    call.run(() ->
+        users.change(
+            new AuthChange.GrantPermission(
+                request.getName(), AuthMessages.permission(request.getPerm())),
+            deadline(),
+            call,
+            () -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(node.header()).build()));
   }
 
   @Override

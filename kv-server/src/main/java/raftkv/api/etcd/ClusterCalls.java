@@ -154,11 +154,10 @@ final class ClusterCalls extends ClusterGrpc.ClusterImplBase {
       Function<MemberResult, A> response) {
     Call<A> call = node.call(observer);
     long deadline = Call.answerBy(node.requests.nowNanos());
-    call.run(
-        () ->
-            node.requests.changeMembers(
-                new MemberRequest(change.get(), MemberRequest.UNCONDITIONAL, deadline),
-                call.responding(response)));
+    call.run(() ->
+        node.requests.changeMembers(
+            new MemberRequest(change.get(), MemberRequest.UNCONDITIONAL, deadline),
+            call.responding(response)));
   }
 
   private List<Member> membersIfChanged(MemberResult result, EtcdErrors otherwise) {

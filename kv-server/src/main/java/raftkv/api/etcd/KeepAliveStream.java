@@ -81,11 +81,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     responses.setOnCancelHandler(this::end);
     responses.disableAutoRequest();
     GuardedCall.current()
-        .onDrain(
-            refusal -> {
-              last = refusal;
-              advance();
-            });
+        .onDrain(refusal -> {
+          last = refusal;
+          advance();
+        });
     advance();
   }
 

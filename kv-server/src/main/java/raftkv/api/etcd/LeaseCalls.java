@@ -48,12 +48,11 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
 
   LeaseCalls(EtcdNode node) {
     this.node = node;
-    node.requests.onSuspension(
-        refusal -> {
-          if (refusal != null) {
-            keepAlives.endAll(refusal);
-          }
-        });
+    node.requests.onSuspension(refusal -> {
+      if (refusal != null) {
+        keepAlives.endAll(refusal);
+      }
+    });
   }
 
   @Override
@@ -126,19 +125,18 @@ final class LeaseCalls implements LeaseGrpc.AsyncService, BindableService {
         new LeaseRequest(request.getID(), false, answerBy),
         request.getKeys(),
         outcome ->
-            call.run(
-                () -> {
-                  Refusal refusal = outcome.refusal();
-                  if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)) {
-                    call.succeed(time(request.getID(), null).build());
-                  } else if (refusal != null) {
-                    call.refuse(refusal);
-                  } else if (request.getKeys()) {
-                    timeWithKeys(request.getID(), outcome.get(), answerBy, call);
-                  } else {
-                    call.succeed(time(request.getID(), outcome.get()).build());
-                  }
-                }));
+            call.run(() -> {
+              Refusal refusal = outcome.refusal();
+              if (outcome.isRefusedFor(Refusal.Reason.LEASE_NOT_FOUND)) {
+                call.succeed(time(request.getID(), null).build());
+              } else if (refusal != null) {
+                call.refuse(refusal);
+              } else if (request.getKeys()) {
+                timeWithKeys(request.getID(), outcome.get(), answerBy, call);
+              } else {
+                call.succeed(time(request.getID(), outcome.get()).build());
+              }
+            }));
   }
 
   private LeaseTimeToLiveResponse.Builder time(long id, @Nullable LeaseTime time) {

@@ -211,11 +211,10 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     KvView entries = view.entriesAt(revision);
     view.spend(entries.count());
     long[] sum = {0};
-    entries.scan(
-        entry -> {
-          sum[0] += entry.hashHigh() ^ Long.rotateLeft(entry.hashLow(), 32);
-          return true;
-        });
+    entries.scan(entry -> {
+      sum[0] += entry.hashHigh() ^ Long.rotateLeft(entry.hashLow(), 32);
+      return true;
+    });
     return Long.hashCode(sum[0]);
   }
 
@@ -230,18 +229,17 @@ final class MaintenanceCalls extends MaintenanceGrpc.MaintenanceImplBase {
     node.requests.transfer(
         new TransferRequest(new NodeId((int) target), Call.answerBy(node.requests.nowNanos())),
         outcome ->
-            call.run(
-                () -> {
-                  if (outcome.refusal() == null) {
-                    call.succeed(MoveLeaderResponse.newBuilder().setHeader(node.header()).build());
-                    return;
-                  }
-                  call.fail(
-                      switch (outcome.refusal().reason()) {
-                        case NOT_LEADER -> EtcdErrors.NOT_LEADER.status();
-                        case NO_TARGET -> EtcdErrors.BAD_LEADER_TRANSFEREE.status();
-                        default -> EtcdErrors.of(outcome.refusal());
-                      });
-                }));
+            call.run(() -> {
+              if (outcome.refusal() == null) {
+                call.succeed(MoveLeaderResponse.newBuilder().setHeader(node.header()).build());
+                return;
+              }
+              call.fail(
+                  switch (outcome.refusal().reason()) {
+                    case NOT_LEADER -> EtcdErrors.NOT_LEADER.status();
+                    case NO_TARGET -> EtcdErrors.BAD_LEADER_TRANSFEREE.status();
+                    default -> EtcdErrors.of(outcome.refusal());
+                  });
+            }));
   }
 }

@@ -13,9 +13,8 @@ import raftkv.state.store.History;
 final class WatchEvents {
 
   private final EventCache<WireMessage> cache =
-      new EventCache<>(
-          (change, withPrevious) ->
-              event(change, withPrevious).asField(WatchResponse.EVENTS_FIELD_NUMBER));
+      new EventCache<>((change, withPrevious) ->
+          event(change, withPrevious).asField(WatchResponse.EVENTS_FIELD_NUMBER));
 
   /** The events of a message of ordinary size, which all watchers share. */
   List<WireMessage> shared(List<History.Change> changes, boolean withPrevious) {

@@ -111,11 +111,10 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   }
 
   private void refuse(String reason) {
-    subscription.respondInOrder(
-        () -> {
-          sendRefusal(reason);
-          call.request(1);
-        });
+    subscription.respondInOrder(() -> {
+      sendRefusal(reason);
+      call.request(1);
+    });
   }
 
   private void sendRefusal(String reason) {

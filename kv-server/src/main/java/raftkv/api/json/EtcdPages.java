@@ -26,16 +26,14 @@ final class EtcdPages {
   static void health(Requests node, Request request, Exchange exchange) {
     boolean local = request.hasParameter("serializable", "true");
     boolean ignoresSpace = request.hasParameter("exclude", "NOSPACE");
-    node.status(
-        status -> {
-          String problem = problem(status, local, ignoresSpace);
-          JsonObject health = new JsonObject();
-          health.addProperty("health", Boolean.toString(problem.isEmpty()));
-          health.addProperty("reason", problem);
-          exchange.respond(
-              new Head(problem.isEmpty() ? 200 : 503, JsonError.JSON),
-              Content.of(health.toString()));
-        });
+    node.status(status -> {
+      String problem = problem(status, local, ignoresSpace);
+      JsonObject health = new JsonObject();
+      health.addProperty("health", Boolean.toString(problem.isEmpty()));
+      health.addProperty("reason", problem);
+      exchange.respond(
+          new Head(problem.isEmpty() ? 200 : 503, JsonError.JSON), Content.of(health.toString()));
+    });
   }
 
   /** Returns the empty string if the node is healthy. */

@@ -56,12 +56,10 @@ public final class Gateway implements HttpHandler {
   public Gateway(Node node) {
     this.node = node;
     Routes.all()
-        .forEach(
-            (path, route) ->
-                endpoints.put(
-                    path,
-                    Endpoint.of(
-                        node.methods().lookupMethod(route.method(), null), route.isNative())));
+        .forEach((path, route) ->
+            endpoints.put(
+                path,
+                Endpoint.of(node.methods().lookupMethod(route.method(), null), route.isNative())));
   }
 
   @Override

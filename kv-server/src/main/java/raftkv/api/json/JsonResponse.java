@@ -39,14 +39,13 @@ final class JsonResponse {
 
   /** Ends the response, with an error unless that is null. */
   void finish(@Nullable JsonError error) {
-    inOrder(
-        () -> {
-          if (streaming) {
-            finishStream(error);
-          } else {
-            finishSingle(error);
-          }
-        });
+    inOrder(() -> {
+      if (streaming) {
+        finishStream(error);
+      } else {
+        finishSingle(error);
+      }
+    });
   }
 
   /** Whether everything has left the node. */
@@ -76,11 +75,10 @@ final class JsonResponse {
       return;
     }
     measuring = true;
-    worker.execute(
-        () -> {
-          boolean measured = tryMeasure(message);
-          exchange.execute(() -> resume(message, measured));
-        });
+    worker.execute(() -> {
+      boolean measured = tryMeasure(message);
+      exchange.execute(() -> resume(message, measured));
+    });
   }
 
   private static boolean tryMeasure(JsonMessage message) {

@@ -42,18 +42,16 @@ final class ActivityCalls {
   void usage(
       PrefixUsageRequest request, long answerBy, StreamObserver<PrefixUsageResponse> observer) {
     Call<PrefixUsageResponse> call = data.call(request, observer);
-    call.run(
-        () -> {
-          Bytes prefix = data.fields().prefix(request.getPrefix());
-          int depth = number(request.getDepth(), "depth", 1, MAX_USAGE_DEPTH);
-          int limit = number(request.getLimit(), "limit", DEFAULT_FOLDERS, MAX_FOLDERS);
-          data.scan(
-              new ReadRequest(new ReadRequest.Linearizable(), answerBy),
-              Permit.ROOT,
-              call,
-              (view, header) ->
-                  Draft.of(response(PrefixUsage.of(view, prefix, depth, limit), header)));
-        });
+    call.run(() -> {
+      Bytes prefix = data.fields().prefix(request.getPrefix());
+      int depth = number(request.getDepth(), "depth", 1, MAX_USAGE_DEPTH);
+      int limit = number(request.getLimit(), "limit", DEFAULT_FOLDERS, MAX_FOLDERS);
+      data.scan(
+          new ReadRequest(new ReadRequest.Linearizable(), answerBy),
+          Permit.ROOT,
+          call,
+          (view, header) -> Draft.of(response(PrefixUsage.of(view, prefix, depth, limit), header)));
+    });
   }
 
   private static int number(int value, String field, int ifAbsent, int max) {
@@ -83,17 +81,16 @@ final class ActivityCalls {
 
   void top(TopRequest request, StreamObserver<TopResponse> observer) {
     Call<TopResponse> call = data.call(request, observer);
-    call.run(
-        () -> {
-          int depth = number(request.getDepth(), "depth", DEFAULT_TOP_DEPTH, Activity.MAX_DEPTH);
-          TopResponse response =
-              response(data.service().activity().report(depth, request.getConnections()));
-          if (call.allowance().tryOverdraw(call.sizeOf(response))) {
-            call.succeed(response);
-          } else {
-            call.refuse(Refusal.overloaded("memory for responses"));
-          }
-        });
+    call.run(() -> {
+      int depth = number(request.getDepth(), "depth", DEFAULT_TOP_DEPTH, Activity.MAX_DEPTH);
+      TopResponse response =
+          response(data.service().activity().report(depth, request.getConnections()));
+      if (call.allowance().tryOverdraw(call.sizeOf(response))) {
+        call.succeed(response);
+      } else {
+        call.refuse(Refusal.overloaded("memory for responses"));
+      }
+    });
   }
 
   private TopResponse response(Activity.Report report) {

@@ -118,12 +118,10 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   @Override
   public void health(HealthRequest request, StreamObserver<HealthResponse> observer) {
     Call<HealthResponse> call = data.call(request, observer);
-    health.refresh(
-        result -> {
-          HealthResponse.Builder response = HealthMessages.response(result);
-          loop.execute(
-              () -> call.run(() -> call.succeed(response.setHeader(data.header()).build())));
-        });
+    health.refresh(result -> {
+      HealthResponse.Builder response = HealthMessages.response(result);
+      loop.execute(() -> call.run(() -> call.succeed(response.setHeader(data.header()).build())));
+    });
   }
 
   @Override
@@ -202,12 +200,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   private void transfer(Call<TransferLeadershipResponse> call, TransferRequest request) {
     requests.transfer(
         request,
-        call.responding(
-            leader ->
-                TransferLeadershipResponse.newBuilder()
-                    .setHeader(endpoints.header(requests.header()))
-                    .setLeaderId(leader.value())
-                    .build()));
+        call.responding(leader ->
+            TransferLeadershipResponse.newBuilder()
+                .setHeader(endpoints.header(requests.header()))
+                .setLeaderId(leader.value())
+                .build()));
   }
 
   @Override
@@ -215,13 +212,12 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
       FinishUpgradeRequest request, StreamObserver<FinishUpgradeResponse> observer) {
     Call<FinishUpgradeResponse> call = data.call(request, observer);
     requests.finishUpgrade(
-        call.responding(
-            heldBack ->
-                FinishUpgradeResponse.newBuilder()
-                    .setHeader(endpoints.header(requests.header()))
-                    .setLevel(machine.level())
-                    .setHeldBack(heldBack)
-                    .build()));
+        call.responding(heldBack ->
+            FinishUpgradeResponse.newBuilder()
+                .setHeader(endpoints.header(requests.header()))
+                .setLevel(machine.level())
+                .setHeldBack(heldBack)
+                .build()));
   }
 
   @Override
@@ -245,12 +241,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   @Override
   public void setLimits(SetLimitsRequest request, StreamObserver<SetLimitsResponse> observer) {
     Call<SetLimitsResponse> call = data.call(request, observer);
-    call.run(
-        () ->
-            write(
-                LimitMessages.command(request.getLimits()),
-                call,
-                header -> SetLimitsResponse.newBuilder().setHeader(header).build()));
+    call.run(() ->
+        write(
+            LimitMessages.command(request.getLimits()),
+            call,
+            header -> SetLimitsResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
@@ -308,12 +303,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   @Override
   public void timeMarks(TimeMarksRequest request, StreamObserver<TimeMarksResponse> observer) {
     Call<TimeMarksResponse> call = data.call(request, observer);
-    call.run(
-        () -> {
-          InvalidRequest.unlessNumber(request.getFromIndex(), "from_index");
-          timeMarks.read(
-              request.getFromIndex(), requests, page -> call.run(() -> call.succeed(marks(page))));
-        });
+    call.run(() -> {
+      InvalidRequest.unlessNumber(request.getFromIndex(), "from_index");
+      timeMarks.read(
+          request.getFromIndex(), requests, page -> call.run(() -> call.succeed(marks(page))));
+    });
   }
 
   private TimeMarksResponse marks(TimeMarks.Page page) {
@@ -335,13 +329,12 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     }
     requests.stateHash(
         new HashRequest(request.getIndex(), Call.answerBy(requests.nowNanos())),
-        call.responding(
-            answer ->
-                StateHashResponse.newBuilder()
-                    .setHeader(endpoints.header(requests.header()))
-                    .setIndex(answer.index())
-                    .setStateHash(answer.hash().toString())
-                    .build()));
+        call.responding(answer ->
+            StateHashResponse.newBuilder()
+                .setHeader(endpoints.header(requests.header()))
+                .setIndex(answer.index())
+                .setStateHash(answer.hash().toString())
+                .build()));
   }
 
   @Override
@@ -349,15 +342,14 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     Call<SnapshotResponse> call = data.call(request, observer);
     requests.snapshot(
         new raftkv.node.contract.SnapshotRequest(Call.answerBy(requests.nowNanos())),
-        call.responding(
-            file ->
-                SnapshotResponse.newBuilder()
-                    .setHeader(endpoints.header(requests.header()))
-                    .setIndex(file.meta().lastIncluded().index())
-                    .setTerm(file.meta().lastIncluded().term())
-                    .setSizeBytes(file.sizeBytes())
-                    .setStateHash(file.hash().toString())
-                    .build()));
+        call.responding(file ->
+            SnapshotResponse.newBuilder()
+                .setHeader(endpoints.header(requests.header()))
+                .setIndex(file.meta().lastIncluded().index())
+                .setTerm(file.meta().lastIncluded().term())
+                .setSizeBytes(file.sizeBytes())
+                .setStateHash(file.hash().toString())
+                .build()));
   }
 
   @Override

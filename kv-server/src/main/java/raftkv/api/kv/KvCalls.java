@@ -53,9 +53,8 @@ final class KvCalls implements BindableService {
         KvServiceGrpc.getWatchMethod(),
         ServerMethodDefinition.create(
             KvServiceGrpc.getWatchMethod(),
-            ServerCalls.asyncServerStreamingCall(
-                (request, responses) ->
-                    watches.open(request, (ServerCallStreamObserver<WatchResponse>) responses))));
+            ServerCalls.asyncServerStreamingCall((request, responses) ->
+                watches.open(request, (ServerCallStreamObserver<WatchResponse>) responses))));
     return ServiceMethods.changed(
         KvServiceGrpc.bindService(new KvServiceGrpc.AsyncService() {}),
         method -> methods.getOrDefault(method.getMethodDescriptor(), method));
@@ -65,12 +64,11 @@ final class KvCalls implements BindableService {
       DataMethod<Q, A> method) {
     return ServerMethodDefinition.create(
         method.descriptor,
-        ServerCalls.asyncUnaryCall(
-            (request, observer) ->
-                data.begin(
-                    method,
-                    request,
-                    Call.answerBy(requests.nowNanos()),
-                    data.call(request, observer))));
+        ServerCalls.asyncUnaryCall((request, observer) ->
+            data.begin(
+                method,
+                request,
+                Call.answerBy(requests.nowNanos()),
+                data.call(request, observer))));
   }
 }

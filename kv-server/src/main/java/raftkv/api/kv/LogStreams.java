@@ -79,15 +79,14 @@ final class LogStreams {
     client.setOnCancelHandler(stream::close);
     client.setOnCloseHandler(stream::close);
     client.setOnReadyHandler(() -> stream.run(stream::next));
-    stream.run(
-        () -> {
-          InvalidRequest.unlessNumber(request.getAfterIndex(), "after_index");
-          if (open.logStreams > MAX_STREAMS) {
-            stream.refuse(Refusal.overloaded("concurrent log streams"));
-          } else {
-            stream.check();
-          }
-        });
+    stream.run(() -> {
+      InvalidRequest.unlessNumber(request.getAfterIndex(), "after_index");
+      if (open.logStreams > MAX_STREAMS) {
+        stream.refuse(Refusal.overloaded("concurrent log streams"));
+      } else {
+        stream.check();
+      }
+    });
   }
 
   private static ByteString withoutSecrets(List<LogEntry> entries) {

@@ -122,11 +122,10 @@ final class MemberCalls {
       Call<A> call,
       Supplier<MemberRequest> request,
       BiFunction<ResponseHeader, MemberChangeResult, A> response) {
-    call.run(
-        () ->
-            requests.changeMembers(
-                request.get(),
-                data.asWrite(call)
-                    .responding(result -> response.apply(data.header(), messages.result(result)))));
+    call.run(() ->
+        requests.changeMembers(
+            request.get(),
+            data.asWrite(call)
+                .responding(result -> response.apply(data.header(), messages.result(result)))));
   }
 }

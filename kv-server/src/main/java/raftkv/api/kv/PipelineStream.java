@@ -93,11 +93,10 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
     out.disableAutoRequest();
     out.setOnReadyHandler(this::resume);
     out.setOnCancelHandler(this::abandon);
-    guarded.onProgress(
-        () -> {
-          streamAllowance.progress();
-          undrained.forEach(Allowance::progress);
-        });
+    guarded.onProgress(() -> {
+      streamAllowance.progress();
+      undrained.forEach(Allowance::progress);
+    });
     askForMore();
   }
 

@@ -64,12 +64,11 @@ public final class StatusPoller implements Observation.Source {
     List<CompletableFuture<Observation.Member>> members =
         listed.stream().map(member -> pollMember(status, member)).toList();
     return CompletableFuture.allOf(members.toArray(new CompletableFuture<?>[0]))
-        .thenApply(
-            done ->
-                new Observation(
-                    status.self(),
-                    status.condition(),
-                    members.stream().map(CompletableFuture::join).toList()));
+        .thenApply(done ->
+            new Observation(
+                status.self(),
+                status.condition(),
+                members.stream().map(CompletableFuture::join).toList()));
   }
 
   private CompletableFuture<Observation.Member> pollMember(NodeStatus own, MemberStatus member) {

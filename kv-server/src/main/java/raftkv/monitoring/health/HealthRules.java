@@ -90,9 +90,8 @@ public final class HealthRules {
         null,
         null,
         before.members().stream()
-            .map(
-                old ->
-                    new MemberHealth(old.node(), old.address(), old.role(), false, "", null, null))
+            .map(old ->
+                new MemberHealth(old.node(), old.address(), old.role(), false, "", null, null))
             .toList(),
         before.backups(),
         before.wallMillis());

@@ -58,12 +58,11 @@ public record Observation(NodeId observer, Condition condition, List<Member> mem
 
   List<NodeReport> reports() {
     return members.stream()
-        .<NodeReport>mapMulti(
-            (member, reports) -> {
-              if (member.report() != null) {
-                reports.accept(member.report());
-              }
-            })
+        .<NodeReport>mapMulti((member, reports) -> {
+          if (member.report() != null) {
+            reports.accept(member.report());
+          }
+        })
         .toList();
   }
 }

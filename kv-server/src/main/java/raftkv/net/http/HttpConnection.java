@@ -262,8 +262,7 @@ final class HttpConnection extends ChannelDuplexHandler implements Dismissal.Pro
     if (tls != null) {
       var _ = tls.closeOutbound();
     } else {
-      var _ =
-          channel instanceof DuplexChannel duplex ? duplex.shutdownOutput() : channel.close();
+      var _ = channel instanceof DuplexChannel duplex ? duplex.shutdownOutput() : channel.close();
     }
   }
 

@@ -94,13 +94,12 @@ public final class Dismissal {
   /** Runs the task later, unless the connection has closed. It may move to another thread first. */
   private static void onThreadOf(Channel connection, Runnable task) {
     new OnThread(connection.eventLoop())
-        .later(
-            () -> {
-              if (!connection.eventLoop().inEventLoop()) {
-                onThreadOf(connection, task);
-              } else if (connection.isOpen()) {
-                task.run();
-              }
-            });
+        .later(() -> {
+          if (!connection.eventLoop().inEventLoop()) {
+            onThreadOf(connection, task);
+          } else if (connection.isOpen()) {
+            task.run();
+          }
+        });
   }
 }

@@ -123,12 +123,11 @@ final class InboundBudget {
     holder
         .account()
         .thread
-        .execute(
-            () -> {
-              synchronized (this) {
-                action.run();
-              }
-            });
+        .execute(() -> {
+          synchronized (this) {
+            action.run();
+          }
+        });
   }
 
   private @Nullable Account nextInTurn() {

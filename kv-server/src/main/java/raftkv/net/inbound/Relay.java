@@ -202,11 +202,10 @@ public final class Relay {
         handOver();
       } else if (!isDue) {
         isDue = true;
-        owner.later(
-            () -> {
-              isDue = false;
-              handOver();
-            });
+        owner.later(() -> {
+          isDue = false;
+          handOver();
+        });
       }
     }
 

@@ -201,12 +201,11 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
   @Override
   public void sendHeaders(Metadata headers) {
-    link.onLoop(
-        () -> {
-          if (!isClosed) {
-            link.toIo(() -> transport.call.sendHeaders(headers));
-          }
-        });
+    link.onLoop(() -> {
+      if (!isClosed) {
+        link.toIo(() -> transport.call.sendHeaders(headers));
+      }
+    });
   }
 
   /** May be called on a worker. */

@@ -85,11 +85,10 @@ public final class ExecutorEventLoop implements EventLoop, AutoCloseable {
   public void close() {
     CountDownLatch done = new CountDownLatch(1);
     try {
-      executor.execute(
-          () -> {
-            ended = true;
-            done.countDown();
-          });
+      executor.execute(() -> {
+        ended = true;
+        done.countDown();
+      });
     } catch (RejectedExecutionException afterTheEnd) {
       return;
     }

@@ -35,14 +35,13 @@ public final class ThreadPool implements Worker, AutoCloseable {
 
   @Override
   public void execute(Runnable task) {
-    threads.execute(
-        () -> {
-          try {
-            task.run();
-          } catch (Throwable failure) {
-            fatalListener.threadFailed(Thread.currentThread().getName(), failure);
-          }
-        });
+    threads.execute(() -> {
+      try {
+        task.run();
+      } catch (Throwable failure) {
+        fatalListener.threadFailed(Thread.currentThread().getName(), failure);
+      }
+    });
   }
 
   /** Ends after the tasks that were given so far, and waits for that. Later ones are dropped. */

@@ -218,14 +218,13 @@ final class EtcdSnapshotTest {
   }
 
   private static byte[] withDepth(DatabaseBuilder database, int depth) {
-    return database.build(
-        leaf -> {
-          long root = leaf;
-          for (int level = 1; level < depth; level++) {
-            root = database.branch(List.of(root));
-          }
-          return root;
-        });
+    return database.build(leaf -> {
+      long root = leaf;
+      for (int level = 1; level < depth; level++) {
+        root = database.branch(List.of(root));
+      }
+      return root;
+    });
   }
 
   @Test

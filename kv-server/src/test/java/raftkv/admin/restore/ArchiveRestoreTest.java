@@ -55,13 +55,12 @@ final class ArchiveRestoreTest extends ArchiveFixture {
     old.archiveLog(archive);
 
     AtomicLong start = new AtomicLong(old.index());
-    states.forEach(
-        (index, entries) -> {
-          assertThat(restore("--until", index).expect(CLEAN).out())
-              .contains("restored the state at index " + index + ":");
-          assertThat(entriesOf(restored())).isEqualTo(entries);
-          assertThat(restored().appliedIndex()).isEqualTo(start.addAndGet(GAP));
-        });
+    states.forEach((index, entries) -> {
+      assertThat(restore("--until", index).expect(CLEAN).out())
+          .contains("restored the state at index " + index + ":");
+      assertThat(entriesOf(restored())).isEqualTo(entries);
+      assertThat(restored().appliedIndex()).isEqualTo(start.addAndGet(GAP));
+    });
     assertThat(restore().out()).contains("restored the state at index " + old.index() + ":");
   }
 

@@ -370,10 +370,8 @@ final class BucketRestoreTest extends ArchiveFixture {
     bucket
         .objects
         .keySet()
-        .removeIf(
-            key ->
-                key.contains("/log-")
-                    && key.substring(key.indexOf("log-")).compareTo("" + across) < 0);
+        .removeIf(key ->
+            key.contains("/log-") && key.substring(key.indexOf("log-")).compareTo("" + across) < 0);
     bucket.endOfMarkers = FileName.ofSegment(20, 0).toString();
     bucket.maxSegments = 1;
 

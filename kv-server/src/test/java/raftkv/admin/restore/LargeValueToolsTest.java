@@ -126,9 +126,8 @@ final class LargeValueToolsTest {
     Path before = source.copyTo(fresh(), source.handle(2));
     assertThat(new ReadOnlyDisk(directory).list())
         .isEqualTo(new ReadOnlyDisk(before).list())
-        .allSatisfy(
-            name ->
-                assertThat(directory.resolve(name)).hasSameBinaryContentAs(before.resolve(name)));
+        .allSatisfy(name ->
+            assertThat(directory.resolve(name)).hasSameBinaryContentAs(before.resolve(name)));
   }
 
   @Test

@@ -70,17 +70,14 @@ final class MemoryBucket implements ObjectStore {
     Set<Item> items = new LinkedHashSet<>();
     objects
         .subMap(start + prefix, start + prefix + "~")
-        .forEach(
-            (key, bytes) -> {
-              String name = key.substring(start.length()).replaceFirst("/.*", "/");
-              if (name.compareTo(after) > 0) {
-                Instant time = stored.getOrDefault(key, Instant.EPOCH);
-                items.add(
-                    name.endsWith("/")
-                        ? new Item(name, 0)
-                        : new Item(name, bytes.length, false, time));
-              }
-            });
+        .forEach((key, bytes) -> {
+          String name = key.substring(start.length()).replaceFirst("/.*", "/");
+          if (name.compareTo(after) > 0) {
+            Instant time = stored.getOrDefault(key, Instant.EPOCH);
+            items.add(
+                name.endsWith("/") ? new Item(name, 0) : new Item(name, bytes.length, false, time));
+          }
+        });
     if (prefix.equals("log-") && after.compareTo(endOfMarkers) < 0) {
       return;
     }

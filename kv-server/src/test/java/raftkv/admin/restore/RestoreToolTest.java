@@ -161,10 +161,9 @@ final class RestoreToolTest {
     try (Stream<Path> files = Files.list(directory(1))) {
       assertThat(files)
           .isNotEmpty()
-          .allSatisfy(
-              file ->
-                  assertThat(Files.getPosixFilePermissions(file))
-                      .isEqualTo(PosixFilePermissions.fromString("rw-------")));
+          .allSatisfy(file ->
+              assertThat(Files.getPosixFilePermissions(file))
+                  .isEqualTo(PosixFilePermissions.fromString("rw-------")));
     }
   }
 

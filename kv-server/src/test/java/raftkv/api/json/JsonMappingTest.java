@@ -63,10 +63,8 @@ class JsonMappingTest {
               KvServiceGrpc.getServiceDescriptor(),
               ClusterServiceGrpc.getServiceDescriptor())
           .flatMap(service -> service.getMethods().stream())
-          .map(
-              each ->
-                  ((ProtoMethodDescriptorSupplier) each.getSchemaDescriptor())
-                      .getMethodDescriptor())
+          .map(each ->
+              ((ProtoMethodDescriptorSupplier) each.getSchemaDescriptor()).getMethodDescriptor())
           .filter(method -> !method.getName().equals("Pipeline"))
           .toList();
 

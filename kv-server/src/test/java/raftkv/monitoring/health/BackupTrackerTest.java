@@ -406,11 +406,10 @@ class BackupTrackerTest {
     List<Long> seen = new ArrayList<>();
     backups.resume(BackupStatus.NONE, saved::add);
 
-    monitor.refresh(
-        first -> {
-          backups.backupCompleted();
-          monitor.refresh(second -> seen.add(saved.get(saved.size() - 1).lastBackupMillis()));
-        });
+    monitor.refresh(first -> {
+      backups.backupCompleted();
+      monitor.refresh(second -> seen.add(saved.get(saved.size() - 1).lastBackupMillis()));
+    });
     monitor.check();
 
     assertThat(seen).containsExactly(now);

@@ -66,11 +66,10 @@ class HealthMonitorTest {
     follow();
     checkAfter(0);
     List<CompletableFuture<Observation>> polls = new ArrayList<>();
-    monitor.follow(
-        () -> {
-          polls.add(new CompletableFuture<>());
-          return polls.get(polls.size() - 1);
-        });
+    monitor.follow(() -> {
+      polls.add(new CompletableFuture<>());
+      return polls.get(polls.size() - 1);
+    });
 
     checkAfter(1_000);
     assertThat(checkAfter(1_000)).isEqualTo(HealthState.UNKNOWN);

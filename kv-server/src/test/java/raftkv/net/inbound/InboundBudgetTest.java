@@ -42,11 +42,10 @@ class InboundBudgetTest {
     first.run(() -> budget.reserve(first, 80));
     second.run(() -> budget.reserve(second, 80));
 
-    second.run(
-        () -> {
-          var _ = first.thread.submit(() -> budget.release(first)).syncUninterruptibly();
-          budget.remove(second);
-        });
+    second.run(() -> {
+      var _ = first.thread.submit(() -> budget.release(first)).syncUninterruptibly();
+      budget.remove(second);
+    });
 
     assertThat(second.events()).isEmpty();
     assertThat(budget.isEmpty()).isTrue();
@@ -82,11 +81,10 @@ class InboundBudgetTest {
     }
 
     void receive(int bytes) throws Exception {
-      run(
-          () -> {
-            unread = bytes;
-            budget.received(this);
-          });
+      run(() -> {
+        unread = bytes;
+        budget.received(this);
+      });
     }
 
     List<String> events() throws Exception {

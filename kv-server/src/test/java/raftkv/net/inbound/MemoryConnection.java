@@ -65,8 +65,7 @@ final class MemoryConnection {
 
   int open(Http2Headers headers) {
     int id = client.connection().local().incrementAndGetNextStreamId();
-    var _ =
-        client.encoder().writeHeaders(context(), id, headers, 0, false, clientEnd.newPromise());
+    var _ = client.encoder().writeHeaders(context(), id, headers, 0, false, clientEnd.newPromise());
     exchange();
     return id;
   }
@@ -83,8 +82,7 @@ final class MemoryConnection {
   }
 
   void end(int id) {
-    var _ =
-        client.resetStream(context(), id, Http2Error.CANCEL.code(), clientEnd.newPromise());
+    var _ = client.resetStream(context(), id, Http2Error.CANCEL.code(), clientEnd.newPromise());
     exchange();
   }
 

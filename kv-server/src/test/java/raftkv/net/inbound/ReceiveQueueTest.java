@@ -318,15 +318,14 @@ class ReceiveQueueTest {
           clock.advance(nodeMillis, MILLISECONDS);
         };
     for (int i = 0; i < 200; i++) {
-      queue.execute(
-          () -> {
-            clock.advance(Math.round(1000 * (workMillis + pauseMillis)), MICROSECONDS);
-            pausedNanos += MILLISECONDS.toNanos(pauseMillis);
-            served.incrementAndGet();
-            if (!isTurnDue.getAndSet(true)) {
-              thread.execute(turn);
-            }
-          });
+      queue.execute(() -> {
+        clock.advance(Math.round(1000 * (workMillis + pauseMillis)), MICROSECONDS);
+        pausedNanos += MILLISECONDS.toNanos(pauseMillis);
+        served.incrementAndGet();
+        if (!isTurnDue.getAndSet(true)) {
+          thread.execute(turn);
+        }
+      });
     }
 
     runUntil(() -> served.get() == 200);
@@ -351,11 +350,10 @@ class ReceiveQueueTest {
   void theMessagesOfATurnAreSentBeforeTheNextSlice() {
     List<String> order = new ArrayList<>();
     Runnable turn = () -> thread.execute(() -> order.add("messages"));
-    lane.execute(
-        () -> {
-          clock.advance(2, MILLISECONDS);
-          thread.execute(turn);
-        });
+    lane.execute(() -> {
+      clock.advance(2, MILLISECONDS);
+      thread.execute(turn);
+    });
     lane.execute(() -> order.add("next slice"));
 
     runUntil(() -> order.size() == 2);

@@ -48,14 +48,13 @@ class ExecutorEventLoopTest {
     List<String> order = new ArrayList<>();
 
     Object result =
-        onLoop(
-            done -> {
-              loop.schedule(() -> order.add("in an hour"), 3_600_000_000_000L);
-              loop.schedule(() -> order.add("at once"), 0);
-              loop.schedule(() -> order.add("first"), 1_000_000);
-              loop.schedule(() -> order.add("second"), 1_000_000);
-              loop.schedule(() -> done.complete(List.copyOf(order)), 25_000_000);
-            });
+        onLoop(done -> {
+          loop.schedule(() -> order.add("in an hour"), 3_600_000_000_000L);
+          loop.schedule(() -> order.add("at once"), 0);
+          loop.schedule(() -> order.add("first"), 1_000_000);
+          loop.schedule(() -> order.add("second"), 1_000_000);
+          loop.schedule(() -> done.complete(List.copyOf(order)), 25_000_000);
+        });
 
     assertThat(result).isEqualTo(List.of("at once", "first", "second"));
   }
@@ -63,11 +62,10 @@ class ExecutorEventLoopTest {
   @Test
   void timerDoesNotRunBeforeItsTime() throws Exception {
     Object waited =
-        onLoop(
-            done -> {
-              long from = loop.nowNanos();
-              loop.schedule(() -> done.complete(loop.nowNanos() - from), 15_000_000);
-            });
+        onLoop(done -> {
+          long from = loop.nowNanos();
+          loop.schedule(() -> done.complete(loop.nowNanos() - from), 15_000_000);
+        });
 
     assertThat((Long) waited).isGreaterThanOrEqualTo(15_000_000L);
   }
@@ -77,12 +75,11 @@ class ExecutorEventLoopTest {
     List<String> order = new ArrayList<>();
 
     Object result =
-        onLoop(
-            done -> {
-              EventLoop.Timer timer = loop.schedule(() -> order.add("cancelled"), 1_000_000);
-              loop.schedule(() -> done.complete(List.copyOf(order)), 10_000_000);
-              timer.cancel();
-            });
+        onLoop(done -> {
+          EventLoop.Timer timer = loop.schedule(() -> order.add("cancelled"), 1_000_000);
+          loop.schedule(() -> done.complete(List.copyOf(order)), 10_000_000);
+          timer.cancel();
+        });
 
     assertThat(result).isEqualTo(List.of());
   }
@@ -97,20 +94,18 @@ class ExecutorEventLoopTest {
 
     for (int i = 0; i < threads; i++) {
       Thread giver =
-          new Thread(
-              () -> {
-                for (int n = 0; n < each; n++) {
-                  loop.execute(
-                      () -> {
-                        if (++count[0] == (long) threads * each) {
-                          all.complete(null);
-                        }
-                      });
-                  if (n % 1_000 == 0) {
-                    Thread.onSpinWait();
-                  }
+          new Thread(() -> {
+            for (int n = 0; n < each; n++) {
+              loop.execute(() -> {
+                if (++count[0] == (long) threads * each) {
+                  all.complete(null);
                 }
               });
+              if (n % 1_000 == 0) {
+                Thread.onSpinWait();
+              }
+            }
+          });
       giver.start();
       givers.add(giver);
     }
@@ -126,10 +121,9 @@ class ExecutorEventLoopTest {
   void taskThatThrowsIsReportedAndNothingRunsAfterIt() throws Exception {
     List<String> order = new ArrayList<>();
 
-    loop.execute(
-        () -> {
-          throw new IllegalStateException("broken");
-        });
+    loop.execute(() -> {
+      throw new IllegalStateException("broken");
+    });
     loop.execute(() -> order.add("after"));
 
     assertThat(failures.poll(10, TimeUnit.SECONDS)).isEqualTo("kv-1-loop: broken");
@@ -139,11 +133,10 @@ class ExecutorEventLoopTest {
 
   @Test
   void onlyTheLoopsThreadPassesTheCheck() throws Exception {
-    onLoop(
-        done -> {
-          loop.checkThread();
-          done.complete(true);
-        });
+    onLoop(done -> {
+      loop.checkThread();
+      done.complete(true);
+    });
     assertThat(failures).isEmpty();
 
     assertThatThrownBy(loop::checkThread).isInstanceOf(IllegalStateException.class);

@@ -46,10 +46,9 @@ class ThreadWorkerTest {
   void taskThatThrowsIsReportedAndNothingRunsAfterIt() throws Exception {
     List<String> order = new ArrayList<>();
 
-    worker.execute(
-        () -> {
-          throw new IllegalStateException("broken");
-        });
+    worker.execute(() -> {
+      throw new IllegalStateException("broken");
+    });
     worker.execute(() -> order.add("after"));
 
     assertThat(failures.poll(10, TimeUnit.SECONDS)).isEqualTo("kv-1-disk: broken");
@@ -64,11 +63,10 @@ class ThreadWorkerTest {
       WeakReference<Runnable> task = submit(idle);
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
-          .until(
-              () -> {
-                System.gc();
-                return task.refersTo(null);
-              });
+          .until(() -> {
+            System.gc();
+            return task.refersTo(null);
+          });
     }
   }
 

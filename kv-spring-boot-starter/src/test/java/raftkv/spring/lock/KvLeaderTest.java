@@ -71,13 +71,11 @@ class KvLeaderTest {
   private Fence beginWork() throws Exception {
     CompletableFuture<Fence> begun = new CompletableFuture<>();
     Call<Boolean> unused =
-        inThread(
-            () ->
-                first.runIfLeader(
-                    fence -> {
-                      begun.complete(fence);
-                      finish.join();
-                    }));
+        inThread(() ->
+            first.runIfLeader(fence -> {
+              begun.complete(fence);
+              finish.join();
+            }));
     return begun.get(1, MINUTES);
   }
 

@@ -30,15 +30,14 @@ class KvLockAutoConfigurationTest {
     runner
         .withPropertyValues("raftkv.lock.ttl=1h", "raftkv.lock.prefix=app/")
         .withPropertyValues("spring.application.name=shop")
-        .run(
-            context -> {
-              KvLock lock = context.getBean(KvLockRegistry.class).obtain("job");
-              lock.lock();
-              held.set(lock);
-              assertThat(KV.client().leaderOf("app/job").value().toText()).startsWith("shop (pid ");
-              long lease = KV.client().leaderOf("app/job").leaseId();
-              assertThat(KV.client().leases().info(lease).join().ttl()).isEqualTo(LONG_TTL);
-            });
+        .run(context -> {
+          KvLock lock = context.getBean(KvLockRegistry.class).obtain("job");
+          lock.lock();
+          held.set(lock);
+          assertThat(KV.client().leaderOf("app/job").value().toText()).startsWith("shop (pid ");
+          long lease = KV.client().leaderOf("app/job").leaseId();
+          assertThat(KV.client().leases().info(lease).join().ttl()).isEqualTo(LONG_TTL);
+        });
     assertThat(keys(KV.client(), held.get())).isEmpty();
   }
 

@@ -157,12 +157,11 @@ class KvLockRegistryTest {
   void lockAndUnlockKeepAnInterruptAndTheirPlace() throws Exception {
     rival.lock();
     Call<Long> waiter =
-        inThread(
-            () -> {
-              long token = passThrough(lock);
-              assertThatThrownBy(lock::lockInterruptibly).isInstanceOf(InterruptedException.class);
-              return token;
-            });
+        inThread(() -> {
+          long token = passThrough(lock);
+          assertThatThrownBy(lock::lockInterruptibly).isInstanceOf(InterruptedException.class);
+          return token;
+        });
     awaitKeys(client, lock, 2);
     long place = keys(client, lock).stream().mapToLong(KvEntry::createIndex).max().orElseThrow();
     waiter.thread().interrupt();
@@ -177,10 +176,9 @@ class KvLockRegistryTest {
     lock.lock();
     Fence fence = lock.fence();
     CompletableFuture<Boolean> wroteInCallback = new CompletableFuture<>();
-    fence.onLost(
-        () -> {
-          throw new IllegalStateException("a broken callback");
-        });
+    fence.onLost(() -> {
+      throw new IllegalStateException("a broken callback");
+    });
     fence.onLost(() -> wroteInCallback.complete(write(fence)));
     deleteHolder(client, lock);
 

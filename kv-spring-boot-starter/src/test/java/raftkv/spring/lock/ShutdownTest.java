@@ -57,24 +57,22 @@ class ShutdownTest {
         .withPropertyValues("raftkv.lock.ttl=1h")
         .withInitializer(context -> register(context, scheduler))
         .withUserConfiguration(Application.class)
-        .run(
-            context -> {
-              KvLock lock = context.getBean(KvLocks.class).obtain("job");
-              await().until(() -> lock.fenceIfHeld().isPresent());
-              Fence fence = lock.fenceIfHeld().orElseThrow();
-              Runnable removed = () -> events.add("removed callback");
-              fence.onLost(removed);
-              fence.onLost(() -> events.add("told, locked: " + isLocked(fence)));
-              fence.removeOnLost(removed);
-              CompletableFuture<Void> revoked = context.getBean(Application.class).revoked;
-              scheduler.execute(
-                  () -> {
-                    events.add("job begins");
-                    CompletableFuture.allOf(revoked, waited).join();
-                    events.add("job ends, locked: " + (fence.isHeld() && isLocked(fence)));
-                  });
-              await().until(() -> events.contains("job begins"));
-            });
+        .run(context -> {
+          KvLock lock = context.getBean(KvLocks.class).obtain("job");
+          await().until(() -> lock.fenceIfHeld().isPresent());
+          Fence fence = lock.fenceIfHeld().orElseThrow();
+          Runnable removed = () -> events.add("removed callback");
+          fence.onLost(removed);
+          fence.onLost(() -> events.add("told, locked: " + isLocked(fence)));
+          fence.removeOnLost(removed);
+          CompletableFuture<Void> revoked = context.getBean(Application.class).revoked;
+          scheduler.execute(() -> {
+            events.add("job begins");
+            CompletableFuture.allOf(revoked, waited).join();
+            events.add("job ends, locked: " + (fence.isHeld() && isLocked(fence)));
+          });
+          await().until(() -> events.contains("job begins"));
+        });
     assertThat(events)
         .containsExactly("job begins", "job ends, locked: true", "told, locked: true");
     assertThat(KV.client().leaderOf("locks/job")).isNull();

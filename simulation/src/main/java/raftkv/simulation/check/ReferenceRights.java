@@ -89,11 +89,10 @@ final class ReferenceRights {
   }
 
   private boolean revoke(String role, Bytes key, Bytes end) {
-    return permissions.removeIf(
-        each ->
-            each.role().equals(role)
-                && each.permission().key().equals(key)
-                && each.permission().rangeEnd().equals(end));
+    return permissions.removeIf(each ->
+        each.role().equals(role)
+            && each.permission().key().equals(key)
+            && each.permission().rangeEnd().equals(end));
   }
 
   boolean isEnabled() {

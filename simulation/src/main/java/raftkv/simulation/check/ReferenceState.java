@@ -251,13 +251,12 @@ final class ReferenceState {
   /** By the index of their grant: the time that a new leader would give the silent leases. */
   NavigableMap<Long, Long> silentLeases() {
     NavigableMap<Long, Long> byGrant = new TreeMap<>();
-    leases.forEach(
-        (id, lease) -> {
-          // The leases of single keys may share a grant, and have no holder.
-          if (silentMillis.containsKey(id) && !lease.ofOneKey) {
-            byGrant.put(lease.grantIndex, silentMillis.get(id));
-          }
-        });
+    leases.forEach((id, lease) -> {
+      // The leases of single keys may share a grant, and have no holder.
+      if (silentMillis.containsKey(id) && !lease.ofOneKey) {
+        byGrant.put(lease.grantIndex, silentMillis.get(id));
+      }
+    });
     return byGrant;
   }
 
@@ -504,12 +503,11 @@ final class ReferenceState {
     }
     List<KvEntry> kept = new ArrayList<>(within);
     RangeQuery.Filter filter = query.filter();
-    kept.removeIf(
-        entry ->
-            entry.modIndex() < filter.minModIndex()
-                || (filter.maxModIndex() > 0 && entry.modIndex() > filter.maxModIndex())
-                || entry.createIndex() < filter.minCreateIndex()
-                || (filter.maxCreateIndex() > 0 && entry.createIndex() > filter.maxCreateIndex()));
+    kept.removeIf(entry ->
+        entry.modIndex() < filter.minModIndex()
+            || (filter.maxModIndex() > 0 && entry.modIndex() > filter.maxModIndex())
+            || entry.createIndex() < filter.minCreateIndex()
+            || (filter.maxCreateIndex() > 0 && entry.createIndex() > filter.maxCreateIndex()));
     Comparator<KvEntry> order =
         switch (query.order().by()) {
           case KEY -> Comparator.comparing(entry -> text(entry.key()));

@@ -298,14 +298,13 @@ public final class AnswerChecker {
    * Looks up in the log which of the undecided writes took effect, and adds them to the history.
    */
   private void decide() {
-    undecided.forEach(
-        (name, asked) -> {
-          long index = checker.effectOf(name.clientId, name.seqNum);
-          if (index > 0) {
-            Call call = new PlannedWrite(asked.key, asked.call).at(index);
-            history.add(asked.key, Operation.unknown(asked.client, call, asked.sinceNanos));
-          }
-        });
+    undecided.forEach((name, asked) -> {
+      long index = checker.effectOf(name.clientId, name.seqNum);
+      if (index > 0) {
+        Call call = new PlannedWrite(asked.key, asked.call).at(index);
+        history.add(asked.key, Operation.unknown(asked.client, call, asked.sinceNanos));
+      }
+    });
   }
 
   /** Records a write that was reported as never applied; {@link #check} looks it up in the log. */

@@ -118,35 +118,31 @@ public final class ClientNetwork {
     Call call = new Call(nodes.get(endpoint), to, timeoutNanos).by(sender);
     boolean likeEtcd = command.identity() == null && call.node.level() >= 3;
     if (likeEtcd && command instanceof Txn txn && !setsTtl(txn.branches())) {
-      call.deliver(
-          served ->
-              served.service.transact(
-                  txn.branches(),
-                  served.answerBy(),
-                  served,
-                  done -> Serialized.draft(done).map(served::answered)));
+      call.deliver(served ->
+          served.service.transact(
+              txn.branches(),
+              served.answerBy(),
+              served,
+              done -> Serialized.draft(done).map(served::answered)));
       return;
     }
-    call.deliver(
-        served ->
-            served.service.write(
-                command,
-                WriteRequest.Routing.ANY,
-                likeEtcd ? KvService.Acknowledge.APPLIED_HERE : KvService.Acknowledge.COMMITTED,
-                served.answerBy(),
-                served,
-                served::answered));
+    call.deliver(served ->
+        served.service.write(
+            command,
+            WriteRequest.Routing.ANY,
+            likeEtcd ? KvService.Acknowledge.APPLIED_HERE : KvService.Acknowledge.COMMITTED,
+            served.answerBy(),
+            served,
+            served::answered));
   }
 
   /** etcd's API has no such put, and the model needs the lease id from the result in the log. */
   private static boolean setsTtl(TxnBranches branches) {
     return Stream.concat(branches.then().stream(), branches.otherwise().stream())
-        .anyMatch(
-            step ->
-                step instanceof TxnStep.Nested nested
-                    ? setsTtl(nested.branches())
-                    : step instanceof TxnStep.Store store
-                        && store.lease() == TxnStep.LeaseChange.OWN);
+        .anyMatch(step ->
+            step instanceof TxnStep.Nested nested
+                ? setsTtl(nested.branches())
+                : step instanceof TxnStep.Store store && store.lease() == TxnStep.LeaseChange.OWN);
   }
 
   /** Sends a point read. */
@@ -157,13 +153,12 @@ public final class ClientNetwork {
       long timeoutNanos,
       Consumer<Reply> to) {
     new Call(nodes.get(endpoint), to, timeoutNanos)
-        .deliver(
-            served ->
-                served.service.read(
-                    new ReadRequest(consistency, served.answerBy()),
-                    Permit.PUBLIC,
-                    served,
-                    machine -> served.answered(lookup.read(machine))));
+        .deliver(served ->
+            served.service.read(
+                new ReadRequest(consistency, served.answerBy()),
+                Permit.PUBLIC,
+                served,
+                machine -> served.answered(lookup.read(machine))));
   }
 
   /** Sends a read of keys, which may run on the read worker. Its header is the number of leases. */
@@ -176,16 +171,15 @@ public final class ClientNetwork {
       Consumer<Reply> to) {
     SimNode node = nodes.get(endpoint);
     new Call(node, to, timeoutNanos)
-        .deliver(
-            served -> {
-              ReadRequest request = new ReadRequest(consistency, served.answerBy());
-              served.service.fetch(
-                  needsHistory ? request.withHistory() : request,
-                  Permit.PUBLIC,
-                  served,
-                  () -> served.answered(node.machine().leases().count()),
-                  (view, header) -> scan.read(view, (Integer) header.result()).map(header::with));
-            });
+        .deliver(served -> {
+          ReadRequest request = new ReadRequest(consistency, served.answerBy());
+          served.service.fetch(
+              needsHistory ? request.withHistory() : request,
+              Permit.PUBLIC,
+              served,
+              () -> served.answered(node.machine().leases().count()),
+              (view, header) -> scan.read(view, (Integer) header.result()).map(header::with));
+        });
   }
 
   /** Sends a user's read of a range. The result is the number of keys. */
@@ -197,23 +191,21 @@ public final class ClientNetwork {
       Consumer<Reply> to) {
     new Call(nodes.get(endpoint), to, Timeline.SECOND)
         .by(caller)
-        .deliver(
-            served ->
-                served.service.scan(
-                    new ReadRequest(consistency, served.answerBy()),
-                    Permit.read(range),
-                    served,
-                    () -> served.answered(0L),
-                    (view, header) -> header.with(view.range(RangeQuery.all(range), 0).count())));
+        .deliver(served ->
+            served.service.scan(
+                new ReadRequest(consistency, served.answerBy()),
+                Permit.read(range),
+                served,
+                () -> served.answered(0L),
+                (view, header) -> header.with(view.range(RangeQuery.all(range), 0).count())));
   }
 
   /** Renews a lease. The result is its time. */
   void renew(int endpoint, long lease, long timeoutNanos, Consumer<Reply> to) {
     new Call(nodes.get(endpoint), to, timeoutNanos)
-        .deliver(
-            served ->
-                served.service.lease(
-                    new LeaseRequest(lease, true, served.answerBy()), served, served::answered));
+        .deliver(served ->
+            served.service.lease(
+                new LeaseRequest(lease, true, served.answerBy()), served, served::answered));
   }
 
   /** Renews a lease through one node until that succeeds. Gives up if the lease has ended. */

@@ -146,13 +146,12 @@ final class ClientSideLock implements WaitingLine.Store {
     }
 
     void respond(LockNodes.Server node, Runnable response) {
-      node.reply(
-          () -> {
-            if (!done) {
-              done = true;
-              response.run();
-            }
-          });
+      node.reply(() -> {
+        if (!done) {
+          done = true;
+          response.run();
+        }
+      });
     }
 
     void cancel() {

@@ -74,10 +74,9 @@ public final class LockNodes {
               failure -> {
                 throw failure;
               });
-      send(
-          () ->
-              service.whenReadable(
-                  new ReadRequest(consistency, deadline()).withHistory(), silent, action));
+      send(() ->
+          service.whenReadable(
+              new ReadRequest(consistency, deadline()).withHistory(), silent, action));
     }
 
     /** Responses may overtake each other, as those of different streams do. */

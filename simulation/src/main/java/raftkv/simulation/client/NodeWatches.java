@@ -99,11 +99,10 @@ final class NodeWatches {
         ClientWatch.Request request, ClientWatch.Receiver receiver, ClusterChecker checker) {
       WatchFromNow start =
           new WatchFromNow(NodeWatches.this, () -> closed, checker, timeline.nowNanos());
-      onNode(
-          open -> {
-            node.observedRequests().add(start);
-            create(open, request, receiver);
-          });
+      onNode(open -> {
+        node.observedRequests().add(start);
+        create(open, request, receiver);
+      });
       return start;
     }
 

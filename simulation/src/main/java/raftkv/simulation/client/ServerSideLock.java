@@ -54,11 +54,10 @@ final class ServerSideLock {
     }
 
     void send() {
-      node.send(
-          () ->
-              abandon =
-                  node.locks.acquire(LockContender.NAME, attempt.lease, null, node.deadline(), this)
-                      ::abandon);
+      node.send(() ->
+          abandon =
+              node.locks.acquire(LockContender.NAME, attempt.lease, null, node.deadline(), this)
+                  ::abandon);
       client.timeline().after(client.draw(1, 1_200) * Timeline.MILLI, this::timeOut);
     }
 
@@ -78,13 +77,12 @@ final class ServerSideLock {
     }
 
     private void respond(Runnable outcome) {
-      node.reply(
-          () -> {
-            if (current == this) {
-              current = null;
-              outcome.run();
-            }
-          });
+      node.reply(() -> {
+        if (current == this) {
+          current = null;
+          outcome.run();
+        }
+      });
     }
 
     @Override

@@ -358,11 +358,10 @@ public final class SimDisk implements Disk {
       file.reread();
     }
     unforcedNames.add(to);
-    change(
-        map -> {
-          map.remove(from);
-          map.put(to, file);
-        });
+    change(map -> {
+      map.remove(from);
+      map.put(to, file);
+    });
   }
 
   @Override

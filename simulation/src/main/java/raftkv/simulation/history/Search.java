@@ -79,12 +79,11 @@ final class Search {
     Configurations tried = new Configurations(optional);
     Deque<int[]> states = new ArrayDeque<>();
     Deque<long[]> masks = new ArrayDeque<>();
-    possible.forEach(
-        (state, mask) -> {
-          tried.add(state, mask);
-          states.push(new int[] {state});
-          masks.push(new long[] {mask});
-        });
+    possible.forEach((state, mask) -> {
+      tried.add(state, mask);
+      states.push(new int[] {state});
+      masks.push(new long[] {mask});
+    });
     while (!states.isEmpty()) {
       if (steps > maxSteps) {
         return new Verdict.GaveUp(steps + " steps reached the limit per key, at " + operation);

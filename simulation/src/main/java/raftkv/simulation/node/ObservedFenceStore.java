@@ -31,16 +31,15 @@ record ObservedFenceStore(FenceStore store, NodeEnvironment environment, Process
 
   @Override
   public void lower(Consumer<@Nullable StorageFailure> done) {
-    store.lower(
-        failure ->
-            report(
-                failure,
-                reported -> {
-                  if (reported == null) {
-                    environment.observer().fenceLowered(environment.id());
-                  }
-                  done.accept(reported);
-                }));
+    store.lower(failure ->
+        report(
+            failure,
+            reported -> {
+              if (reported == null) {
+                environment.observer().fenceLowered(environment.id());
+              }
+              done.accept(reported);
+            }));
   }
 
   @Override

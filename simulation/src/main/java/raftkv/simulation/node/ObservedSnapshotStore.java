@@ -98,13 +98,12 @@ final class ObservedSnapshotStore implements SnapshotStore {
         capture,
         term,
         saved ->
-            report(
-                () -> {
-                  if (saved instanceof Saved.Durable durable) {
-                    reportDurable(durable.file(), false);
-                  }
-                  reportSaved(capture, () -> done.accept(saved));
-                }));
+            report(() -> {
+              if (saved instanceof Saved.Durable durable) {
+                reportDurable(durable.file(), false);
+              }
+              reportSaved(capture, () -> done.accept(saved));
+            }));
   }
 
   /**
@@ -215,15 +214,13 @@ final class ObservedSnapshotStore implements SnapshotStore {
       @Override
       public void finish(Consumer<Received> done) {
         environment.observer().snapshotComplete(environment.id(), offered);
-        incoming.finish(
-            received ->
-                report(
-                    () -> {
-                      if (received instanceof Received.Durable durable) {
-                        reportDurable(durable.file(), true);
-                      }
-                      done.accept(received);
-                    }));
+        incoming.finish(received ->
+            report(() -> {
+              if (received instanceof Received.Durable durable) {
+                reportDurable(durable.file(), true);
+              }
+              done.accept(received);
+            }));
       }
 
       @Override

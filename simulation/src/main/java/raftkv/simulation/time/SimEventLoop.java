@@ -38,11 +38,10 @@ public final class SimEventLoop implements EventLoop {
 
   @Override
   public void execute(Runnable task) {
-    thread.execute(
-        () -> {
-          timeline.enterEventLoop();
-          task.run();
-        });
+    thread.execute(() -> {
+      timeline.enterEventLoop();
+      task.run();
+    });
   }
 
   @Override

@@ -95,11 +95,10 @@ public final class ValueChecker implements DiskObserver {
     machine = recovered;
     store = values;
     usedNumbers.addAll(files.names().keySet());
-    values.onDamage(
-        handle -> {
-          shared.counts.count(Kind.DAMAGED_VALUE_READ);
-          checkInjected(handle);
-        });
+    values.onDamage(handle -> {
+      shared.counts.count(Kind.DAMAGED_VALUE_READ);
+      checkInjected(handle);
+    });
     checkIntact(live());
   }
 
@@ -140,12 +139,11 @@ public final class ValueChecker implements DiskObserver {
     return () ->
         values
             .loader()
-            .execute(
-                () -> {
-                  handles.forEach(this::read);
-                  readers.remove(handles);
-                  pin.release();
-                });
+            .execute(() -> {
+              handles.forEach(this::read);
+              readers.remove(handles);
+              pin.release();
+            });
   }
 
   private void read(ValueHandle handle) {

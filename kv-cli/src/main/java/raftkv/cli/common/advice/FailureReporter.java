@@ -215,10 +215,9 @@ public final class FailureReporter {
 
   private String ifNotConnected() {
     return WebServers.firstOf(root.plaintextEndpoints())
-        .map(
-            address ->
-                (address + " is a web server, such as a node's status page (--http-port): ")
-                    + "use the port in the node's --port instead, such as 9001")
+        .map(address ->
+            (address + " is a web server, such as a node's status page (--http-port): ")
+                + "use the port in the node's --port instead, such as 9001")
         .orElse("start the nodes (bin/kv-cluster), or check --endpoints or --port");
   }
 

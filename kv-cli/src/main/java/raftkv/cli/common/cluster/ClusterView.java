@@ -95,8 +95,7 @@ public record ClusterView(
         IntStream.range(0, cluster.endpoints().size())
             .mapToObj(i -> cluster.members(i, timeout).thenAccept(first::complete))
             .toArray(CompletableFuture<?>[]::new);
-    var _ =
-        CompletableFuture.allOf(requests).whenComplete((all, failure) -> first.complete(null));
+    var _ = CompletableFuture.allOf(requests).whenComplete((all, failure) -> first.complete(null));
     return first.join();
   }
 
@@ -218,12 +217,11 @@ public record ClusterView(
     return one != null
         && one.getLeaderId() != 0
         && statuses.stream()
-            .allMatch(
-                status ->
-                    status != null
-                        && status.getTerm() == one.getTerm()
-                        && status.getLeaderId() == one.getLeaderId()
-                        && isFresh(status));
+            .allMatch(status ->
+                status != null
+                    && status.getTerm() == one.getTerm()
+                    && status.getLeaderId() == one.getLeaderId()
+                    && isFresh(status));
   }
 
   private static boolean isFresh(StatusResponse status) {
@@ -235,13 +233,12 @@ public record ClusterView(
     StatusResponse guide = statuses.get(Math.max(0, leader()));
     return hasSettledLeader()
         && statuses.stream()
-            .allMatch(
-                status ->
-                    status != null
-                        && guide != null
-                        && status.getCondition().isEmpty()
-                        && (status.getCounts() || isReplica(status))
-                        && status.getTerm() == guide.getTerm());
+            .allMatch(status ->
+                status != null
+                    && guide != null
+                    && status.getCondition().isEmpty()
+                    && (status.getCounts() || isReplica(status))
+                    && status.getTerm() == guide.getTerm());
   }
 
   /** Whether each of these members has responded. False if the list is unknown. */

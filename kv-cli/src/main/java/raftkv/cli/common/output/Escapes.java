@@ -23,14 +23,13 @@ public final class Escapes {
     }
     StringBuilder printable = new StringBuilder();
     text.codePoints()
-        .forEach(
-            character -> {
-              if (isByte(character)) {
-                ExportFormat.appendBytes(printable, Keys.toBytes(Character.toString(character)));
-              } else {
-                printable.appendCodePoint(character);
-              }
-            });
+        .forEach(character -> {
+          if (isByte(character)) {
+            ExportFormat.appendBytes(printable, Keys.toBytes(Character.toString(character)));
+          } else {
+            printable.appendCodePoint(character);
+          }
+        });
     return printable.toString();
   }
 

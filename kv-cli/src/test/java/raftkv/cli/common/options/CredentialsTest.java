@@ -134,7 +134,8 @@ class CredentialsTest {
     assertThat(call("count", "--password-file", file(longest)).err()).contains("AUTH_FAILED");
     assertThat(call("count", "--password-file", file(longest + "x")).err()).contains("longer than");
     for (String encoding : new String[] {"UTF-16", "x-UTF-16LE-BOM"}) {
-      Path utf16 = Files.write(directory.resolve("utf16"), "secret\r\n".getBytes(Charset.forName(encoding)));
+      Path utf16 =
+          Files.write(directory.resolve("utf16"), "secret\r\n".getBytes(Charset.forName(encoding)));
       assertThat(call("count", "--password-file", utf16.toString()).err()).contains("is UTF-16");
     }
     Call missing = call("count", "--password-file", directory.resolve("none").toString());
