@@ -172,6 +172,20 @@ class LockCommandIT {
     Waiting.eventually("the daemon runs").until(() -> Files.exists(directory.resolve("alive")));
   }
 
+  @Test
+  void orphanOutlivesAnExitCodeThatNoSignalCauses() throws IOException {
+    lock(
+        """
+        exec >/dev/null 2>&1
+        (sh -c ': >works; for i in $(seq 999); do [ ! -e go ] || break; sleep 0.1; done; : >alive' &)
+        until [ -e works ]; do sleep 0.01; done
+        exit 255
+        """);
+
+    Files.createFile(directory.resolve("go"));
+    Waiting.eventually("the worker runs").until(() -> Files.exists(directory.resolve("alive")));
+  }
+
   private boolean isFree(String file) {
     return shell("flock -n $0 true", file).exitCode() == 0;
   }

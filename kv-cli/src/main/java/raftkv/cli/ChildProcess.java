@@ -36,8 +36,10 @@ final class ChildProcess {
   private static final Duration TREE_REFRESH = Duration.ofMillis(500);
   private static final long POLL_NANOS = 20_000_000L;
 
-  /** Higher exit codes mean that a signal ended the process. */
+  /** The exit code after a signal is this plus its number. */
   private static final int SIGNAL_BASE = 128;
+
+  private static final int LAST_SIGNAL = 64;
 
   private static final List<String> TERMINAL_FLAGS =
       List.of("KV_STDIN_TTY", "KV_STDOUT_TTY", "KV_STDERR_TTY");
@@ -201,7 +203,7 @@ final class ChildProcess {
     } finally {
       hasExited = !process.isAlive();
       // Ctrl-C reaches the program directly, which may leave its children behind.
-      if (!hasExited || stop.isDone() || process.exitValue() > SIGNAL_BASE) {
+      if (!hasExited || stop.isDone() || isSignal(process.exitValue())) {
         stopTree(graceLeft, onKill);
       }
       synchronized (ChildProcess.class) {
@@ -209,6 +211,11 @@ final class ChildProcess {
       }
     }
     return hasExited ? OptionalInt.of(process.exitValue()) : OptionalInt.empty();
+  }
+
+  /** Higher codes, such as the 255 of ssh, are the program's own. */
+  private static boolean isSignal(int exitCode) {
+    return exitCode > SIGNAL_BASE && exitCode <= SIGNAL_BASE + LAST_SIGNAL;
   }
 
   /** Adds new descendants, forgets processes that have exited, and returns the rest. */
