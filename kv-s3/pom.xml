@@ -116,6 +116,7 @@
               <!-- So that a new version replaces the old one. -->
               <stripVersion>true</stripVersion>
               <overWriteReleases>true</overWriteReleases>
+              <silent>true</silent>
             </configuration>
           </execution>
         </executions>

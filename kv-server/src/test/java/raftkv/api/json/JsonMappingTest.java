@@ -195,7 +195,9 @@ class JsonMappingTest {
     String text = new String(body, StandardCharsets.UTF_8);
     DynamicMessage.Builder expected = DynamicMessage.newBuilder(type);
     if (!text.isBlank()) {
-      strictly(text);
+      // Gson rejects an unpaired surrogate only in a value that it reads, and not in an unknown
+      // field.
+      strictly(text.replaceAll("(?i)\\\\ud[89a-f]", "\\\\u00"));
       // Unlike Go's, Java's mapping rejects line breaks in a string that is otherwise base64.
       if (BROKEN_BASE64.matcher(text).find()) {
         return "accepted";
@@ -294,7 +296,8 @@ class JsonMappingTest {
     RequestParser put = new RequestParser(PutRequest.getDescriptor(), false, true);
     byte[] latin1 = "{\"key\":\"é\"}".getBytes(StandardCharsets.ISO_8859_1);
 
-    assertThatThrownBy(() -> parse(put, "{\"key\":\"\\ud800\"}")).hasMessageContaining("Unicode");
+    assertThatThrownBy(() -> parse(put, "{\"key\":\"\\ud800\"}"))
+        .hasMessageContaining("Unpaired surrogate");
     assertThatThrownBy(() -> put.parse(ByteBuffer.wrap(latin1))).hasMessageContaining("UTF-8");
   }
 
