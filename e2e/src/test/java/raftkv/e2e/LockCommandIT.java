@@ -186,6 +186,22 @@ class LockCommandIT {
     Waiting.eventually("the worker runs").until(() -> Files.exists(directory.resolve("alive")));
   }
 
+  @Test
+  void orphanThatStartsDuringTheStopEndsToo() {
+    lock(
+        """
+        exec >/dev/null 2>&1
+        trap 'asked=1' TERM
+        kill -s TERM $PPID
+        until [ "$asked" ]; do sleep 0.01; done
+        (flock worker sh -c ': >works; sleep 100' &)
+        until [ -e works ]; do sleep 0.01; done
+        """);
+
+    assertThat(directory.resolve("works")).exists();
+    assertThat(isFree("worker")).isTrue();
+  }
+
   private boolean isFree(String file) {
     return shell("flock -n $0 true", file).exitCode() == 0;
   }

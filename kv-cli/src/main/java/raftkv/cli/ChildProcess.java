@@ -218,6 +218,12 @@ final class ChildProcess {
     return exitCode > SIGNAL_BASE && exitCode <= SIGNAL_BASE + LAST_SIGNAL;
   }
 
+  /** The same as {@link #refreshTree}, after a search for the mark, which is slower. */
+  private synchronized List<ProcessHandle> refreshWithOrphans() {
+    tree.addAll(watchdog.findMarked(process));
+    return refreshTree();
+  }
+
   /** Adds new descendants, forgets processes that have exited, and returns the rest. */
   private synchronized List<ProcessHandle> refreshTree() {
     tree.removeIf(member -> !member.isAlive() || isZombie(member));
@@ -248,11 +254,8 @@ final class ChildProcess {
 
   /** Sends SIGTERM to all processes, and SIGKILL to those that outlast the grace period. */
   private void stopTree(UnaryOperator<Duration> graceLeft, Consumer<Duration> onKill) {
-    synchronized (this) {
-      tree.addAll(watchdog.findMarked(process));
-    }
+    List<ProcessHandle> alive = refreshWithOrphans();
     long startNanos = System.nanoTime();
-    List<ProcessHandle> alive = refreshTree();
     ProcessHandle program = process.toHandle();
     program.destroy();
     boolean areAllAsked = false;
@@ -265,11 +268,17 @@ final class ChildProcess {
       long leftNanos = graceLeft.apply(waited).toNanos();
       if (leftNanos <= 0) {
         alive.forEach(ProcessHandle::destroyForcibly);
+        refreshWithOrphans().forEach(ProcessHandle::destroyForcibly);
         onKill.accept(waited);
         break;
       }
       LockSupport.parkNanos(Math.min(POLL_NANOS, leftNanos));
       alive = refreshTree();
+      if (alive.isEmpty()) {
+        // The stop itself may have left orphans.
+        alive = refreshWithOrphans();
+        areAllAsked = false;
+      }
     }
     process.onExit().join();
   }
