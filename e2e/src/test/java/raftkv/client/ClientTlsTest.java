@@ -66,6 +66,16 @@ final class ClientTlsTest {
   }
 
   @Test
+  void theNoteEndsWhenAFailedRenewalIsUndone() throws IOException {
+    replace(files.certificate(), renewed);
+    assertThat(later().toString()).doesNotContain("PRIVATE KEY");
+
+    replace(files.certificate(), old);
+
+    assertThat(later().reloadNote()).isEmpty();
+  }
+
+  @Test
   void filesAreParsedOnlyIfTheyHaveChanged() throws IOException {
     ClientTls first = later();
     assertThat(later()).isSameAs(first);

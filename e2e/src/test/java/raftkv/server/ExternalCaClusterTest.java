@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.ClientConfig;
 import raftkv.client.KvClient;
 import raftkv.client.TlsConfig;
+import raftkv.e2e.cluster.Waiting;
 import raftkv.testing.Internals;
 import raftkv.testing.KvCluster;
 import raftkv.tls.ExternalCa;
@@ -103,6 +104,32 @@ final class ExternalCaClusterTest {
         .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofSeconds(1))
         .until(() -> metrics().contains("\nraftkv_client_certificates_expiring 1\n"));
+  }
+
+  /** The client resumes its TLS session, which the node then closes without an alert. */
+  @Test
+  @Tag("long")
+  void aRenewalWithoutItsKeyIsNamedWhenTheOldCertificateExpires() throws IOException {
+    cluster = Internals.clusterIn(directory, 1).build();
+    start(1);
+    Instant end = Instant.now().plusSeconds(8);
+    TlsFiles files =
+        CA.issue(ExternalCa.Template.leaf("CN=web", Usage.CLIENT).until(end))
+            .write(directory.resolve("web"));
+    TlsFiles next = CA.issue("CN=web", Usage.CLIENT).write(directory.resolve("next"));
+    ClientConfig config =
+        ClientConfig.of(List.of("127.0.0.1:" + cluster.port(1)))
+            .withTimeout(Duration.ofSeconds(2))
+            .withTls(TlsConfig.of(files.authorities(), files.certificate(), files.key()));
+
+    try (KvClient client = KvClient.connect(config)) {
+      Files.write(files.certificate(), Files.readAllBytes(next.certificate()));
+
+      Waiting.eventually("a call names the cause")
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.put("key", "value"))
+                  .hasMessageContainingAll("expired", "a reload failed", "does not match"));
+    }
   }
 
   @Test

@@ -43,12 +43,22 @@ record ClientTls(
   ClientTls renewed(TlsConfig files) {
     try {
       Map<Path, String> found = textsOf(files, texts);
-      ClientTls next = found.equals(texts) ? this : parse(files, found);
+      ClientTls next = found.equals(texts) ? withNote("") : parse(files, found);
       boolean isValid = ServerCheck.expiryOf(next.chain) == null;
       return isValid || ServerCheck.expiryOf(chain) != null ? next : this;
     } catch (IllegalArgumentException unusable) {
-      return new ClientTls(context, chain, texts, "; a reload failed: " + unusable.getMessage());
+      return withNote("; a reload failed: " + unusable.getMessage());
     }
+  }
+
+  private ClientTls withNote(String note) {
+    return note.equals(reloadNote) ? this : new ClientTls(context, chain, texts, note);
+  }
+
+  /** A record's own would print the private key. */
+  @Override
+  public String toString() {
+    return "TLS files " + texts.keySet();
   }
 
   /** A pipe can be read only once, so it keeps its last text. So does a file that is gone. */

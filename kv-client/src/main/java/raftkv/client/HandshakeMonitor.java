@@ -11,6 +11,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -110,6 +111,12 @@ final class HandshakeMonitor implements ChannelFactory<Channel> {
         attempt.note(TlsDiagnosis.of(handshake.cause(), files));
       }
       context.fireUserEventTriggered(event);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+      attempt.note(TlsDiagnosis.of(new ClosedChannelException(), files));
+      context.fireChannelInactive();
     }
 
     @Override

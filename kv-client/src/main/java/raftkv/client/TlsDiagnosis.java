@@ -33,14 +33,19 @@ record TlsDiagnosis(TlsProblem problem, String text) {
         return new TlsDiagnosis(TlsProblem.SERVER_USES_PLAINTEXT, "the node does not use TLS");
       }
       if (CERTIFICATE_ALERT.matcher(message).find()) {
-        TlsDiagnosis own = ofOwnCertificate(tls.chain());
-        return new TlsDiagnosis(own.problem, own.text + tls.reloadNote());
+        return ofOwnCertificate(tls);
       }
       if (cause instanceof SSLException) {
         general = new TlsDiagnosis(TlsProblem.OTHER, "the handshake failed: " + message);
       }
     }
-    return general;
+    // A node that finds an expired certificate in a resumed session closes without an alert.
+    return ServerCheck.expiryOf(tls.chain()) == null ? general : ofOwnCertificate(tls);
+  }
+
+  private static TlsDiagnosis ofOwnCertificate(ClientTls tls) {
+    TlsDiagnosis own = ofOwnCertificate(tls.chain());
+    return new TlsDiagnosis(own.problem, own.text + tls.reloadNote());
   }
 
   /** Servers differ in their alerts, so the certificate itself is examined. */
