@@ -24,6 +24,12 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - name: Get Maven 3.10, which the runner may lack
+        shell: bash
+        run: |
+          (cd "$RUNNER_TEMP" && mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \
+            -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=. -DmarkersDirectory=.)
+          echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
       - run: mvn -B verify
 
   lint:
@@ -36,6 +42,15 @@ jobs:
           distribution: temurin
           java-version: 25
           cache: maven
+      - name: Get Maven 3.10, which the runner may lack
+        shell: bash
+        run: |
+          (cd "$RUNNER_TEMP" && mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack \
+            -Dartifact=org.apache.maven:apache-maven:3.10.3:tar.gz:bin -DoutputDirectory=. -DmarkersDirectory=.)
+          echo "$RUNNER_TEMP/apache-maven-3.10.3/bin" >>"$GITHUB_PATH"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get -q update && sudo apt-get -q -y install shellcheck cppcheck libssl-dev
       - run: .ci/lint
