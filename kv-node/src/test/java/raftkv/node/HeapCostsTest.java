@@ -192,6 +192,8 @@ class HeapCostsTest {
     changes.run();
     compact();
 
+    // Some garbage of earlier tests survives one collection, and would count as freed.
+    Live.now();
     long withCapture = Live.now().bytes();
     assertThat(captures).hasSize(1);
     captures.clear();
