@@ -75,7 +75,8 @@
 
     <checkstyle.version>14.6.0</checkstyle.version>
     <errorprone.version>2.54.0</errorprone.version>
-    <japicmp.version>1.1.0</japicmp.version>
+    <!-- The runnable jars of 0.27.0 and 1.1.0 do not resolve. -->
+    <japicmp.version>0.26.1</japicmp.version>
     <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
