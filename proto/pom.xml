@@ -27,6 +27,8 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
+      <!-- Compiled against a newer one, the generated code would call overloads that this one lacks. -->
+      <version>${protoc.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
