@@ -1,5 +1,7 @@
 package raftkv.state;
 
+import static raftkv.state.store.KvView.UNITS_PER_UNDO;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -28,11 +30,11 @@ import raftkv.state.store.RangeScan;
  * <p>An index of 0 means the present. So does one after the newest change.
  */
 public final class ReadView {
-  /** Undoing a change copies a path of the tree. */
-  private static final int UNITS_PER_UNDO = 4;
-
   /** Searching the history for one key compares only hashes. */
   private static final int SEARCHED_PER_UNIT = 256;
+
+  /** Rolling back a narrow range also looks for deletes among the changes that it skips. */
+  private static final int SKIPPED_PER_UNIT = 64;
 
   /** A transaction may visit every key this many times, and {@link #SPARE_KEYS} more. */
   private static final int PASSES_PER_TRANSACTION = 2;
@@ -133,16 +135,23 @@ public final class ReadView {
     return next == null ? null : next.before();
   }
 
-  /** A narrow range gets a tree of its own, so that the cache does not pin the whole index. */
+  /**
+   * A narrow range gets a tree of its own, so that the cache does not pin the whole index. It skips
+   * most changes, and pays for the others one by one. No range pays more than for undoing them all,
+   * which {@link NeededValues} relies on.
+   */
   private KvView rollBack(long index, KeyRange range) {
     long changes = changesAfter(index);
-    spend(UNITS_PER_UNDO * changes);
+    long keys = now.count(range);
+    long ceiling = work + UNITS_PER_UNDO * changes;
+    spend(KvView.isNarrow(keys, changes) ? keys + changes / SKIPPED_PER_UNIT : ceiling - work);
     hasRolledBack = true;
     KvView base =
-        now.count(range) <= Math.min(changes, now.count() / 2)
+        keys <= Math.min(changes, now.count() / 2)
             ? KvView.of(now.range(RangeQuery.all(range)).entries())
             : immutableNow.get();
-    KvView entries = base.rolledBack(history(), index, range);
+    KvView entries =
+        base.rolledBack(history(), index, range, units -> spend(Math.min(units, ceiling - work)));
     past.put(index, range, entries, history().spareBytes);
     return entries;
   }

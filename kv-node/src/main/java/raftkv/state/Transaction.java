@@ -123,7 +123,7 @@ final class Transaction implements TxnEntries {
       throw new Rejection(Rejection.Reason.FUTURE_INDEX, history.newest());
     }
     touch(history.end - history.numberOf(index + 1));
-    return before.rolledBack(history, index, range);
+    return before.rolledBack(history, index, range, _ -> {});
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -23,6 +24,7 @@ import raftkv.state.model.RangeQuery;
 import raftkv.state.model.Rejection;
 import raftkv.state.store.EntrySource;
 import raftkv.state.store.History;
+import raftkv.state.store.KvView;
 
 /** The history of the entries: reads of the past, its bounds, and the changes of each index. */
 final class HistoryTest {
@@ -163,6 +165,24 @@ final class HistoryTest {
 
   private Rejection.Reason rejection(Compact command) {
     return ((KvAnswer.Rejected) log.apply(command)).reason();
+  }
+
+  @Test
+  void aNarrowReadOfADistantPastPaysOnlyForItsOwnChanges() throws Rejection {
+    log.unchecked().raised(ModelLimits.withHistory(1L << 30));
+    IntStream.range(0, 100).forEach(i -> log.put("own/" + i, "old"));
+    long index = log.machine.appliedIndex();
+    IntStream.range(0, 100).forEach(i -> log.put("own/" + i, "new"));
+    IntStream.range(0, 6_300).forEach(i -> log.put("other/" + i, ""));
+    RangeQuery own = RangeQuery.all(KeyRange.prefix(bytes("own/")));
+    // Finding the changed keys, skipping 6,400 changes, and undoing 100.
+    long rollBack = 100 + 100 + 100 * KvView.UNITS_PER_UNDO;
+
+    assertThatThrownBy(() -> log.machine.view(rollBack - 1).entriesAt(index, own.range()))
+        .isInstanceOf(ReadView.TooMuchWork.class);
+    assertThat(log.machine.view(2 * rollBack).range(own, index).entries())
+        .hasSize(100)
+        .allMatch(entry -> entry.modIndex() <= index);
   }
 
   /** More changes than a turn undoes, read by more readers than are remembered. */

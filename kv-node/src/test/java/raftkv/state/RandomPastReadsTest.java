@@ -74,7 +74,7 @@ final class RandomPastReadsTest {
     }
 
     KeyRange range = KeyRange.prefix(bytes("r"));
-    KvView past = now.rolledBack(history.current(), index, range);
+    KvView past = now.rolledBack(history.current(), index, range, _ -> {});
 
     assertThat(past.range(RangeQuery.all(range)).entries())
         .extracting(entry -> entry.value().text())

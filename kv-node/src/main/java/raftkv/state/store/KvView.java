@@ -1,6 +1,7 @@
 package raftkv.state.store;
 
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
 import raftkv.state.model.KeyRange;
@@ -11,6 +12,9 @@ import raftkv.state.model.KvEntry;
  * and is readable by any thread.
  */
 public final class KvView implements EntrySource {
+  /** The work of undoing a change, which copies a path of the tree. Visiting a key takes 1. */
+  public static final int UNITS_PER_UNDO = 4;
+
   private static final byte[] FIRST_KEY = {};
 
   /** Scanning a range for its changed keys pays off from this many changes for each of its keys. */
@@ -99,11 +103,12 @@ public final class KvView implements EntrySource {
    *
    * @param history the changes up to this view
    * @param range the keys to roll back. The result must not be read outside it
+   * @param spend receives the units of work of each change that is not skipped, before that work
    */
-  public KvView rolledBack(History.View history, long index, KeyRange range) {
+  public KvView rolledBack(History.View history, long index, KeyRange range, LongConsumer spend) {
     KvStore past = new KvStore(root);
     long first = history.numberOf(index + 1);
-    boolean isNarrow = count(range) < (history.end - first) / MIN_CHANGES_PER_KEY;
+    boolean isNarrow = isNarrow(count(range), history.end - first);
     KeyFilter changed = isNarrow ? keysWrittenAfter(index, range) : KeyFilter.full();
     history.visitBackwards(
         first,
@@ -111,7 +116,10 @@ public final class KvView implements EntrySource {
         change -> {
           KvEntry before = change.before();
           boolean hasEarlierChange = before != null && before.modIndex() > index;
-          if ((hasEarlierChange && change.after() != null) || !range.contains(change.key())) {
+          boolean isIrrelevant =
+              (hasEarlierChange && change.after() != null) || !range.contains(change.key());
+          spend.accept(isIrrelevant || hasEarlierChange ? 1 : UNITS_PER_UNDO);
+          if (isIrrelevant) {
             return;
           }
           if (hasEarlierChange) {
@@ -123,6 +131,11 @@ public final class KvView implements EntrySource {
           }
         });
     return past.current();
+  }
+
+  /** Whether {@link #rolledBack} skips changes by hash, for a range of that many keys. */
+  public static boolean isNarrow(long keys, long changes) {
+    return keys < changes / MIN_CHANGES_PER_KEY;
   }
 
   private KeyFilter keysWrittenAfter(long index, KeyRange range) {

@@ -130,7 +130,7 @@ class ReleasedDataTest {
     assertThat(contents(whole.now()))
         .containsExactly(
             "leased/a=1", "order/17=shipped", "plain=third", "ttl/invoice=new", "ttl/late=x");
-    assertThat(contents(whole.capture().rolledBack(whole.history(), 3, KeyRange.ALL)))
+    assertThat(contents(whole.capture().rolledBack(whole.history(), 3, KeyRange.ALL, _ -> {})))
         .containsExactly("plain=first");
   }
 
