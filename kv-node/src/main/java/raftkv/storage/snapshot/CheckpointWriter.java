@@ -41,7 +41,9 @@ final class CheckpointWriter implements CheckpointSink, AutoCloseable {
     this.values = new ValueWriter(files);
     this.ownValues =
         new ReadAhead(files, present == null ? Collections::emptyIterator : present::valueHandles);
-    this.output = new SnapshotFileWriter(files.disk(), SnapshotNames.arriving(meta.lastIncluded()));
+    this.output =
+        new SnapshotFileWriter(
+            files.disk(), SnapshotNames.arriving(meta.lastIncluded()), files.syncBytes());
   }
 
   /** Called before each piece of the stream. */

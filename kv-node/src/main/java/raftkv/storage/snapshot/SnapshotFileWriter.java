@@ -13,22 +13,22 @@ import raftkv.raft.SnapshotMeta;
  * device, and its forces would wait for a large one.
  */
 final class SnapshotFileWriter implements AutoCloseable {
-  private static final int PORTION_BYTES = 2 << 20;
-
   private final DiskFile file;
   private final Disk disk;
   private final String name;
+  private final int portionBytes;
   private final SnapshotFraming framing = new SnapshotFraming();
   private long offset;
   private long forced;
 
   /** Creates the file; deletes one that a crash has left. */
-  SnapshotFileWriter(Disk disk, String name) throws IOException {
+  SnapshotFileWriter(Disk disk, String name, int portionBytes) throws IOException {
     if (disk.exists(name)) {
       disk.delete(name);
     }
     this.disk = disk;
     this.name = name;
+    this.portionBytes = portionBytes;
     this.file = disk.create(name);
   }
 
@@ -83,7 +83,7 @@ final class SnapshotFileWriter implements AutoCloseable {
     }
     file.write(buffers, offset);
     offset += length;
-    if (offset - forced >= PORTION_BYTES) {
+    if (offset - forced >= portionBytes) {
       force();
     }
   }

@@ -107,7 +107,7 @@ final class SnapshotSaver {
     SnapshotFileWriter out = output;
     Iterator<Bytes> left = pieces;
     if (out == null || left == null) {
-      out = new SnapshotFileWriter(disk, unfinished);
+      out = new SnapshotFileWriter(disk, unfinished, files.syncBytes());
       leftovers.forget(unfinished);
       output = out;
       left = capture.pieces();

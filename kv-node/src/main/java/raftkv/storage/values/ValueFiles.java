@@ -26,6 +26,12 @@ import raftkv.values.ValueUnavailable;
 public final class ValueFiles {
   private static final int DEFAULT_FILE_BYTES = 16 << 20;
 
+  /** The WAL is on the same device, and its fsyncs would wait for a larger one. */
+  private static final int NODE_SYNC_BYTES = 2 << 20;
+
+  /** A tool has no WAL of its own, but may share the device with a node. */
+  private static final int TOOL_SYNC_BYTES = 8 << 20;
+
   /** Bounds the heap that sorting a batch takes. */
   private static final int BATCH_VALUES = 1 << 16;
 
@@ -46,6 +52,7 @@ public final class ValueFiles {
   final Queue<ValueHandle> stored = new ConcurrentLinkedQueue<>();
 
   private volatile int fileBytes = DEFAULT_FILE_BYTES;
+  private volatile int syncBytes = NODE_SYNC_BYTES;
   private volatile Consumer<ValueHandle> damageListener = handle -> {};
 
   public ValueFiles(Disk disk) {
@@ -57,6 +64,16 @@ public final class ValueFiles {
   public void configure(int newFileBytes, int maxOpen) {
     fileBytes = newFileBytes;
     open.limit(maxOpen);
+  }
+
+  /** Makes fewer and larger fsyncs, for a directory in which no node runs. */
+  public void paceForTool() {
+    syncBytes = TOOL_SYNC_BYTES;
+  }
+
+  /** The bytes between two fsyncs of a value file or a snapshot that is being written. */
+  public int syncBytes() {
+    return syncBytes;
   }
 
   /** Registers the value files among the names in the directory. Called at startup. */

@@ -15,9 +15,6 @@ import raftkv.values.ValueLocation;
  * never retried (safety rule 6.10). For one thread.
  */
 public final class ValueWriter implements AutoCloseable {
-  /** The WAL is on the same device, and its fsyncs would wait for a larger one. */
-  private static final int SYNC_BYTES = 2 << 20;
-
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final ValueFiles files;
@@ -36,7 +33,7 @@ public final class ValueWriter implements AutoCloseable {
   public long append(Bytes value) throws IOException {
     if (file == null || written + buffer.position() >= files.fileBytes()) {
       nextFile();
-    } else if (written - synced >= SYNC_BYTES) {
+    } else if (written - synced >= files.syncBytes()) {
       sync();
     }
     long location = ValueLocation.of(id, written + buffer.position());

@@ -158,7 +158,7 @@ final class SnapshotDamageTest {
       MemoryDisk left = disk.crash(PowerCutOutcome.all());
       StateCapture capture = StoredStates.at(40).machine.captureState();
       left.delete(name);
-      try (SnapshotFileWriter out = new SnapshotFileWriter(left, name)) {
+      try (SnapshotFileWriter out = new SnapshotFileWriter(left, name, 1 << 20)) {
         out.header(newest.meta());
         byte[] state = capture.pieces().next().toByteArray();
         assertThat(state[at]).isEqualTo((byte) 1);

@@ -90,6 +90,7 @@ final class RestoreTarget implements AutoCloseable {
     KvStateMachine machine = source.machine();
     StateCapture state = machine.captureState();
     long term = source.last().term();
+    directory.values().paceForTool();
     try (ValueWriter values = new ValueWriter(directory.values())) {
       if (selection.valueBytes() > 0) {
         source.copyValues((handle, value) -> store(values, handle, value), progress);
