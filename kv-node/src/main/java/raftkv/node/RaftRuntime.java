@@ -68,6 +68,9 @@ public final class RaftRuntime {
   /** The size of a batch does not bound its work: a tiny command can touch thousands of keys. */
   private static final long MAX_APPLY_NANOS = 10_000_000L;
 
+  /** An election takes a dozen turns, and each would wait for a restarted node's replay. */
+  private static final long MAX_LEADERLESS_APPLY_NANOS = 500_000L;
+
   private final EventLoop loop;
   private final Inbox inbox;
   private final NodeContext context;
@@ -518,12 +521,13 @@ public final class RaftRuntime {
       return;
     }
     long startNanos = loop.nowNanos();
+    long maxNanos = raft.leader() == null ? MAX_LEADERLESS_APPLY_NANOS : MAX_APPLY_NANOS;
     long last = 0;
     for (LogEntry entry : committed) {
       if (context.state.isApplyPaused()) {
         break;
       }
-      if (last > 0 && loop.nowNanos() - startNanos >= MAX_APPLY_NANOS) {
+      if (last > 0 && loop.nowNanos() - startNanos >= maxNanos) {
         context.setApplyLags(true);
         break;
       }

@@ -37,6 +37,20 @@ class SlowApplyTest {
     assertThat(cluster.awaitLeader().status().raft().term()).isEqualTo(term);
   }
 
+  /** Each turn that waits for apply would delay the election. */
+  @Test
+  void aRestartedNodeReplaysInShortTurnsWhileItHasNoLeader() {
+    COMMANDS.stream().map(leader::write).toList().forEach(cluster::await);
+    cluster.await(leader.write("last=1"));
+    cluster.running().forEach(KvNode::stop);
+    leader.probe.onCommand = () -> cluster.time.pauseProcess(MILLI / 10);
+
+    leader.start();
+
+    cluster.await("the replay", () -> leader.commands().containsAll(COMMANDS));
+    assertThat(leader.status().turns().longestNanos()).isLessThan(MILLI);
+  }
+
   @Test
   void newWritesWaitOutsideTheLogUntilApplyHasCaughtUp() {
     cluster.await(COMMANDS.stream().map(leader::write).toList().get(0));
