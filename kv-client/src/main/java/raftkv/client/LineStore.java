@@ -21,11 +21,15 @@ final class LineStore implements WaitingLine.Store {
   /** The interval between reads of the line while no node has a stream left for a watch. */
   private static final long POLL_NANOS = 1_000_000_000L;
 
+  /** Many free locks are released sooner. The watch names its first index, so it misses nothing. */
+  private static final long FREE_LOCK_WATCH_DELAY_NANOS = 10_000_000L;
+
   private final Engine engine;
   private final String name;
   private final Lease lease;
   private final Consumer<Throwable> failed;
   private @Nullable KvEntry blocker;
+  private long watchDelayNanos = FREE_LOCK_WATCH_DELAY_NANOS;
 
   /**
    * Creates the store.
@@ -59,6 +63,7 @@ final class LineStore implements WaitingLine.Store {
 
   @Override
   public void read(Place own, Consumer<View> result) {
+    watchDelayNanos = 0;
     var unused =
         submit(engine, neighbors(own))
             .whenComplete((response, failure) -> {
@@ -127,8 +132,9 @@ final class LineStore implements WaitingLine.Store {
     ResumingWatch watch =
         new ResumingWatch(engine, KeyRange.key(key), WatchOptions.from(fromIndex), receiver);
     watch.request(Long.MAX_VALUE);
-    watch.start();
+    Runnable cancelStart = engine.loop().schedule(watch::start, watchDelayNanos);
     return () -> {
+      cancelStart.run();
       watch.cancel();
       receiver.cancelPoll.run();
     };

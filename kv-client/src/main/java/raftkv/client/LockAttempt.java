@@ -145,17 +145,29 @@ final class LockAttempt<T> {
     }
     var unusedLoss = lease.end().thenAccept(this::onLeaseEnd);
     String key = LineStore.prefix(name) + Long.toHexString(lease.id());
-    var unusedPut =
-        kv.put(key, value, new Lifetime.OfLease(lease.id()), WriteOptions.DEFAULT)
-            .whenComplete((put, failure) -> {
-              if (put == null) {
+    KeyRange line = KeyRange.prefix(LineStore.prefix(name));
+    Txn putAndCount =
+        Txn.of(
+            TxnOperation.put(key, value).underLease(lease.id()),
+            new TxnOperation.Read(
+                line, 0, PageRequest.Order.ASCENDING, TxnOperation.Content.COUNT, 0));
+    var unusedWrite =
+        kv.txn(putAndCount, WriteOptions.DEFAULT)
+            .whenComplete((result, failure) -> {
+              if (result == null) {
                 turn.completeExceptionally(failure);
               } else {
-                turn.joinedWith(put);
-                Place place = new Place(name, key, put.createIndex(), lease);
-                engine.loop().executeIfOpen(new InLine(place)::start);
+                onJoined(key, lease, result);
               }
             });
+  }
+
+  private void onJoined(String key, Lease lease, TxnResult write) {
+    var put = (OperationResult.Stored) write.results().get(0);
+    turn.joinedWith(
+        new PutResult(write.index(), put.createIndex(), put.version(), write.by(), lease.id()));
+    InLine inLine = new InLine(new Place(name, key, put.createIndex(), lease));
+    engine.loop().executeIfOpen(() -> inLine.start(write));
   }
 
   private void onLeaseEnd(Lease.End end) {
@@ -180,10 +192,11 @@ final class LockAttempt<T> {
       this.store = new LineStore(engine, name, place.lease(), this::onFailure);
     }
 
-    void start() {
+    void start(TxnResult write) {
       WaitingLine line =
           new WaitingLine(store, new WaitingLine.Place(place.key(), place.token()), this);
-      line.start();
+      long keys = ((OperationResult.Found) write.results().get(1)).count();
+      line.startAfterWrite(write.index(), keys, write.by().deduplicated());
       var unused = place.lease().end().thenRun(() -> engine.loop().executeIfOpen(line::stop));
     }
 

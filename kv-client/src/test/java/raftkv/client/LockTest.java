@@ -6,14 +6,18 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.Status.Code;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import raftkv.client.fake.FakeNode;
 import raftkv.client.fake.Refusal;
+import raftkv.client.fake.Treatment;
+import raftkv.proto.kv.v1.TxnRequest;
 
 /** Locks and elections. */
 @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -43,6 +47,35 @@ class LockTest {
     assertThat(last.token()).isGreaterThan(next.token());
     last.close();
     assertThat(fixture.cluster().store().entries("job/")).isEmpty();
+  }
+
+  @Test
+  void freeLockNeedsNoRead() {
+    fixture.client().lock("job").close();
+
+    assertThat(readsOfTheLine()).isZero();
+  }
+
+  /** The key may have been deleted since the first attempt stored it. */
+  @Test
+  void deduplicatedWriteIsFollowedByARead() {
+    fixture.client().put("session", "is open");
+    // The first call grants the lease.
+    fixture.cluster().node(1).next(Treatment.answer(), Treatment.applyAndCrash());
+
+    Turn<Lock> turn = fixture.client().async().lock("job", LockOptions.DEFAULT);
+
+    assertThat(turn.join()).isNotNull();
+    assertThat(Objects.requireNonNull(turn.joined()).by().deduplicated()).isTrue();
+    assertThat(readsOfTheLine()).isEqualTo(1);
+  }
+
+  private long readsOfTheLine() {
+    return IntStream.rangeClosed(1, 3)
+        .mapToObj(id -> fixture.cluster().node(id).received())
+        .flatMap(List::stream)
+        .filter(it -> it instanceof TxnRequest txn && txn.getThen(0).hasList())
+        .count();
   }
 
   /** The token is the create index of the key, so everybody can compare it. */

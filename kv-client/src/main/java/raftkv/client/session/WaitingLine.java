@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The lock is granted only on one linearizable read that shows both the client's key and no
  * older one. Without its own key a client is invisible to its successor, which would acquire too.
+ * The write that stores the key counts as that read, if it finds no other key.
  *
  * <p>Not thread-safe.
  */
@@ -77,6 +78,21 @@ public final class WaitingLine {
   /** Starts to follow the key. */
   public void start() {
     read();
+  }
+
+  /**
+   * Starts to follow a key whose write has also counted the line. A free lock then needs no read.
+   *
+   * @param index the log index of the write
+   * @param keys the length of the line after the write
+   * @param isDeduplicated whether the result is that of an earlier attempt, and so may be old
+   */
+  public void startAfterWrite(long index, long keys, boolean isDeduplicated) {
+    if (keys == 1 && !isDeduplicated) {
+      onRead(new View(List.of(own), index));
+    } else {
+      start();
+    }
   }
 
   /** Stops following the key, without deleting it. */

@@ -17,6 +17,7 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.RangeQuery;
 import raftkv.state.model.Txn;
 import raftkv.state.model.TxnBranches;
+import raftkv.state.model.TxnResult;
 import raftkv.state.model.TxnStep;
 import raftkv.state.store.History;
 
@@ -38,7 +39,15 @@ final class ClientSideLock implements WaitingLine.Store {
     TxnStep put =
         new TxnStep.Store(
             attempt.key, KvValue.text(""), false, TxnStep.LeaseChange.ATTACH, attempt.lease, false);
-    TxnBranches branches = new TxnBranches(List.of(), List.of(put), List.of());
+    RangeQuery keys =
+        new RangeQuery(
+            LockContender.KEYS,
+            0,
+            RangeQuery.Order.BY_KEY,
+            RangeQuery.Filter.NONE,
+            RangeQuery.Content.COUNT);
+    TxnBranches branches =
+        new TxnBranches(List.of(), List.of(put, new TxnStep.Read(keys, 0)), List.of());
     attempt.write(identity -> new Txn(identity, branches), this::onStored);
     return () -> stop.run();
   }
@@ -49,7 +58,10 @@ final class ClientSideLock implements WaitingLine.Store {
       return;
     }
     long token = result.index();
-    long calledAt = attempt.committedIndex();
+    TxnResult.Found keys = (TxnResult.Found) ((Txn.Done) result).result().results().get(1);
+    // Only a fresh response that shows a free lock may be as old as its write.
+    boolean isFree = keys.range().count() == 1 && !result.deduplicated();
+    long calledAt = isFree ? token : attempt.committedIndex();
     WaitingLine.Listener listener =
         new WaitingLine.Listener() {
           @Override
@@ -68,7 +80,7 @@ final class ClientSideLock implements WaitingLine.Store {
     String key = new String(attempt.key.toByteArray(), StandardCharsets.UTF_8);
     WaitingLine line = new WaitingLine(this, new Place(key, token), listener);
     stop = line::stop;
-    line.start();
+    line.startAfterWrite(token, keys.range().count(), result.deduplicated());
   }
 
   @Override
