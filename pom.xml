@@ -52,6 +52,7 @@
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <spring-security.version>7.2.1</spring-security.version>
     <picocli.version>4.7.7</picocli.version>
+    <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <gson.version>2.15.0</gson.version>
     <!-- Of kv-server and kv-cli. It is not managed, so that Spring Boot's modules keep Boot's version. -->
     <snakeyaml.version>2.7</snakeyaml.version>
@@ -451,6 +452,10 @@
                       <exclude>**/module-info.class</exclude>
                       <!-- Libraries for TLS: this system uses that of Java (NodeTls). -->
                       <exclude>META-INF/native/*netty_tcnative*</exclude>
+                      <!-- Corretto's provider: its library is in the packages' runtime, and NativeCrypto installs it. -->
+                      <exclude>**/libamazonCorrettoCryptoProvider.so</exclude>
+                      <exclude>META-INF/PROVIDER.*</exclude>
+                      <exclude>META-INF/services/java.security.Provider</exclude>
                     </excludes>
                   </filter>
                 </filters>

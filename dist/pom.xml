@@ -37,6 +37,12 @@
       <artifactId>kv-s3</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>${corretto-crypto.platform}</classifier>
+    </dependency>
   </dependencies>
 
   <build>
@@ -78,6 +84,9 @@
                 <argument>${java.home}</argument>
                 <argument>${runtime.modules}</argument>
                 <argument>${project.build.directory}/runtime</argument>
+                <classpath>
+                  <dependency>software.amazon.cryptools:AmazonCorrettoCryptoProvider</dependency>
+                </classpath>
               </arguments>
             </configuration>
           </execution>
@@ -307,6 +316,7 @@
       <properties>
         <runtime.platform>linux-x64</runtime.platform>
         <jdeb.architecture>amd64</jdeb.architecture>
+        <corretto-crypto.platform>linux-x86_64</corretto-crypto.platform>
       </properties>
     </profile>
     <profile>
@@ -319,6 +329,7 @@
       <properties>
         <runtime.platform>linux-aarch64</runtime.platform>
         <jdeb.architecture>arm64</jdeb.architecture>
+        <corretto-crypto.platform>linux-aarch_64</corretto-crypto.platform>
       </properties>
     </profile>
   </profiles>

@@ -63,6 +63,14 @@
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
     </dependency>
+    <!-- Only its classes, which are the same on all platforms: see ADR 141. Nodes inside tests do not use it. -->
+    <dependency>
+      <groupId>software.amazon.cryptools</groupId>
+      <artifactId>AmazonCorrettoCryptoProvider</artifactId>
+      <version>${corretto-crypto.version}</version>
+      <classifier>linux-x86_64</classifier>
+      <optional>true</optional>
+    </dependency>
     <!-- Reads etcd's configuration: see ADR 100. -->
     <dependency>
       <groupId>org.yaml</groupId>

@@ -40,8 +40,7 @@ import raftkv.tls.NodeCertificate;
  * than an election timeout. The client port has further such threads, so its clients delay neither
  * the members' handshakes nor the clients that are connected.
  *
- * <p>Uses Java's own implementation. The other one that is available has to unpack a library of 3
- * MB into a directory from which programs may be run, which hardened machines do not have.
+ * <p>Uses Java's own implementation, whose primitives {@link NativeCrypto} may replace.
  */
 final class NodeTls implements AutoCloseable {
   private static final long HANDSHAKE_SECONDS = 10;

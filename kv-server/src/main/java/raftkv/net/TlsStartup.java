@@ -22,8 +22,12 @@ public final class TlsStartup {
 
   private TlsStartup() {}
 
-  /** Does nothing beside a Java agent, whose threads may need the public CAs at any moment. */
+  /**
+   * Also installs {@link NativeCrypto}. It does no more beside a Java agent, whose threads may need
+   * the public CAs at any moment.
+   */
   public static void run() {
+    NativeCrypto.install();
     List<String> options = ManagementFactory.getRuntimeMXBean().getInputArguments();
     if (options.stream().anyMatch(it -> it.startsWith("-javaagent") || it.startsWith("-agent"))) {
       return;
