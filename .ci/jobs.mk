@@ -116,7 +116,7 @@ clients-surroundings: build cloud-programs; bench/run surroundings --rounds 2
 
 ## compare     speed, starts, overload and faults are no worse than in the newest release; needs an idle machine
 compare: private kind = alone
-compare: build cloud-programs newest-release; compare_with "$$(build_release $(newest))"
+compare: build-packages cloud-programs newest-release; compare_with "$$(build_release $(newest))"
 
 ## releases    rolling upgrades from the newest release, with a full store and with a move to TLS
 releases: upgrade-full upgrade-tls

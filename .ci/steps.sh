@@ -187,11 +187,8 @@ build_packages() {
 # Prints the release's directory. It gets no class archives, because making them starts nodes.
 build_release() { MAVEN_OPTS="${MAVEN_OPTS:-} -Dexec.skip=true" e2e/build-release "$1"; }
 
-# compare_with TREE: both get an AOT cache, as in the packages. The other jobs run without one.
+# compare_with TREE: compares the tarballs.
 compare_with() {
-  # shellcheck disable=SC2064 # the argument is gone by then
-  trap "rm -f kv-server/target/*.aot ${1@Q}/kv-server/target/*.aot" EXIT
-  dist/make-cache .
-  "$1/dist/make-cache" "$1"
+  (cd "$1" && build_packages)
   bench/run compare "released=$1"
 }

@@ -71,13 +71,15 @@ class System:
 
 @dataclass(frozen=True)
 class Result:
-    """What load.c prints. gap_ms is the longest time without a success."""
+    """What load.c prints. gap_ms is the longest time without a success. "Early" is the first five seconds."""
 
     ok: int
     failed: int
     seconds: float
     p50_ms: float
     p99_ms: float
+    early_p99_ms: float
+    later_p99_ms: float
     gap_ms: float
     mb: float
 
@@ -243,7 +245,7 @@ class Node:
         if operation in ("list", "watch", "snapshot"):
             count = 1
         arguments = [operation, f"k{size}", keys, size, 1000 if rate else in_flight, rate, seconds, count]
-        tls = [self.cluster.certificates / "client-load"] if self.cluster.certificates else []
+        tls = filter(None, [self.cluster.client_files])
         return Result(**json.loads(self.host.run(self.cluster.work / "load", self.host.local, *arguments, *tls)))
 
 
@@ -284,6 +286,7 @@ class Cluster:
         else:
             undo.callback(each, [host.home for host in hosts], shutil.rmtree)
         self.certificates = self._issue_certificates() if tls else None
+        self.client_files = self.certificates / "client-load" if self.certificates else None
         undo.callback(each, self.nodes, Node.stop)
 
     def _issue_certificates(self) -> Path:
@@ -294,12 +297,11 @@ class Cluster:
         return directory
 
     def local_connection(self, host: Host, timeout: float) -> http.client.HTTPConnection:
-        if not self.certificates:
+        if not (files := self.client_files):
             return http.client.HTTPConnection(host.local, 2379, timeout)
-        files = self.certificates / "client-load"
         context = ssl.create_default_context(cafile=files / "ca.crt")
         context.load_cert_chain(files / "tls.crt", files / "tls.key")
-        return http.client.HTTPSConnection("localhost", 2379, timeout=timeout, context=context)
+        return http.client.HTTPSConnection(host.local, 2379, timeout=timeout, context=context)
 
     def start(self, *options: str) -> None:
         for node in self.founders:

@@ -84,6 +84,7 @@ def compare(session: Session) -> str:
     others = session.systems[1:]
     if not others or any(other.is_etcd for other in others) or not session.chosen(PARTS):
         raise SystemExit(f"name another version as LABEL=TREE; --only chooses among {', '.join(PARTS)}")
+    session.install_tarballs()
     tables: list[str] = []
     for name in session.chosen(PARTS):
         part = PARTS[name]

@@ -4,6 +4,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/base64"
 	"fmt"
 	"io"
@@ -315,6 +316,18 @@ func (s store) readV1(count int) feature {
 	}}
 }
 
+// Each call has a connection of its own. Go resumes no TLS session by default.
+func (s store) handshake(int) feature {
+	fresh := config
+	fresh.Endpoints, fresh.TLS = s.urls, config.TLS.Clone()
+	fresh.TLS.CurvePreferences = []tls.CurveID{tls.X25519}
+	return feature{call: func(_, _ int) {
+		client := must(etcd.New(fresh))
+		defer client.Close()
+		expect("keys", must(client.Get(forever, own)).Count, 0)
+	}}
+}
+
 func (s store) logIn(int) feature {
 	return feature{call: func(_, _ int) {
 		expect("there is a token", must(s.Authenticate(forever, config.Username, config.Password)).Token != "", true)
@@ -334,10 +347,6 @@ func (s store) readSnapshot(ctx context.Context) {
 	}
 }
 
-func (s store) snapshot(int) feature {
-	return feature{call: func(_, _ int) { s.readSnapshot(forever) }}
-}
-
 func (s store) putBesideSnapshots(size int) feature {
 	puts := s.put(size)
 	puts.beside = func(turn context.Context) {
@@ -353,7 +362,7 @@ var features = map[string]func(store, int) feature{
 	"past": store.readPast, "update": store.update, "create": store.create, "transact": store.transact,
 	"delete": store.deletePrefix, "lease": store.useLease, "renew": store.renew, "lock": store.lock,
 	"notify": store.notify, "watch": store.watch, "replay": store.replay, "v1": store.readV1, "v3": store.readV3,
-	"login": store.logIn, "snapshot": store.snapshot, "put-beside-snapshots": store.putBesideSnapshots,
+	"login": store.logIn, "handshake": store.handshake, "put-beside-snapshots": store.putBesideSnapshots,
 }
 
 // Each worker makes at least one call, unless the limit on calls is reached.

@@ -14,7 +14,9 @@ A row may write only under own/, which is deleted after it.
 
 import base64
 import contextlib
+import itertools
 import os
+import random
 import re
 import secrets
 import shutil
@@ -27,13 +29,13 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from applications import GO_CLIENT, PORT, Driver, Reports, java_command, start_driver
-from cluster import ETCD_SNAPSHOT_COUNT, KEY, Cluster, Node, System, debian_program, each, seconds_until
-from hardware import run
+from cluster import ETCD_SNAPSHOT_COUNT, KEY, Cluster, Node, debian_program, each, seconds_until
 from outages import await_health
 from session import THIS_TREE, Session, format_number, markdown, rotated
 from steadiness import ELECTED
 
-WARM_UP_SECONDS, ETCD_WARM_UP_SECONDS, JAVA_WARM_UP_SECONDS = 36, 6, 2
+# Of a cluster, before its first row; and of each row. etcd has no code to compile.
+WARM_UP_SECONDS, ETCD_WARM_UP_SECONDS, ROW_WARM_UP_SECONDS, JAVA_WARM_UP_SECONDS = 20, 4, 4, 2
 TURN_SECONDS = 0.4
 # The default of --seconds. Other values scale the turns, and lower ones also the warm-up.
 FULL_SECONDS = 300
@@ -52,8 +54,17 @@ class Data(NamedTuple):
     size: int
 
 
+class Setup(NamedTuple):
+    """How the nodes run: with mutual TLS, and with a CPU quota for each unless it is 0."""
+
+    tls: bool = False
+    cores: float = 0
+
+
+PLAIN, TLS, HALF_CORE = Setup(), Setup(tls=True), Setup(tls=True, cores=0.5)
 FEW, SOME, MANY, BULK = (Data(keys, 256) for keys in (1000, 10_000, 50_000, 100_000))
 ONE_MB, LARGE = Data(250, 4096), Data(50_000, 4096)
+OF_64_KIB, OF_1_MIB = Data(100, 64 << 10), Data(10, 1 << 20)
 
 
 def encoded(text: str) -> str:
@@ -94,9 +105,13 @@ class Rival:
     def start(self, name: str, *command: object) -> Driver:
         return start_driver(self.undo, self.cluster, {"features": self.reports}, name, *command)
 
+    def start_go(self) -> Driver:
+        return self.start("go", GO_CLIENT, *filter(None, [self.cluster.client_files]))
+
     def endpoints(self, only_leader: bool = False) -> str:
         nodes = [self.cluster.leader()] if only_leader else self.cluster.founders
-        return ",".join(f"http://{node.host.address}:{PORT}" for node in nodes)
+        scheme = "https" if self.cluster.certificates else "http"
+        return ",".join(f"{scheme}://{node.host.address}:{PORT}" for node in nodes)
 
     def last(self, what: str) -> float:
         return float(self.reports.of[what][-1][1])
@@ -111,7 +126,12 @@ class Rival:
     def cli(self, only_leader: bool = False) -> list[object]:
         program = debian_program("etcdctl") if self.is_etcd else self.cluster.system.path / "bin/kv-cli"
         patience = "--command-timeout" if self.is_etcd else "--timeout"
-        return [program, f"--endpoints={self.endpoints(only_leader)}", f"{patience}={COMMAND_TIMEOUT_SECONDS}s"]
+        words = [program, f"--endpoints={self.endpoints(only_leader)}", f"{patience}={COMMAND_TIMEOUT_SECONDS}s"]
+        if files := self.cluster.client_files:
+            options = ("--cacert", "--cert", "--key") if self.is_etcd else ("--tls-ca", "--tls-cert", "--tls-key")
+            names = "ca.crt", "tls.crt", "tls.key"
+            words += [f"{option}={files / name}" for option, name in zip(options, names, strict=True)]
+        return [*words]
 
     def seconds_of(self, *command: object) -> float:
         """Runs a command, whose output goes to `self.output`."""
@@ -133,7 +153,7 @@ def go(
     name: str, number: int, in_flight: int = 1, only_leader: bool = False, user: str = ""
 ) -> Callable[[Rival], Turn]:
     def prepare(rival: Rival) -> Turn:
-        driver = rival.start("go", GO_CLIENT)
+        driver = rival.start_go()
         if user:
             driver.ask("user", user, PASSWORD)
         # etcd has one JSON API.
@@ -186,6 +206,28 @@ def prints(ours: str, theirs: str, keys: int | None = None) -> Callable[[Rival],
             # The values are letters, or those in base64.
             values = re.findall(rb"[A-Za-z0-9]{%d,}" % rival.data.size, rival.output.read_bytes())
             expect("printed values", len(values), keys or rival.data.keys)
+            return {"s": seconds}
+
+        return turn
+
+    return prepare
+
+
+def exports_binary(keys: int, size: int) -> Callable[[Rival], Turn]:
+    """Only in JSON does etcdctl print such values so that they can be told apart."""
+
+    def prepare(rival: Rival) -> Turn:
+        leader, generator = rival.cluster.leader(), random.Random(1)
+        for first in range(0, keys, 25):
+            values = {f"own/{number:07}": generator.randbytes(size) for number in range(first, min(keys, first + 25))}
+            puts = [{"key": encoded(key), "value": base64.b64encode(value).decode()} for key, value in values.items()]
+            call(leader, "kv/txn", {"success": [{"request_put": put} for put in puts]})
+        command, mark = ("get --prefix own/ -w json", b'"key":') if rival.is_etcd else ("export own/", b"own/0")
+
+        def turn(_: float) -> dict[str, float]:
+            seconds = rival.seconds_of(*rival.cli(), *command.split())
+            expect("exported keys", rival.output.read_bytes().count(mark), keys)
+            expect("the values are there", rival.output.stat().st_size > keys * size, True)
             return {"s": seconds}
 
         return turn
@@ -305,7 +347,7 @@ def control_plane(rival: Rival) -> Turn:
             cluster = undo.enter_context(rival.race.session.cluster(rival.cluster.system, is_simulated=False))
             cluster.start()
             new = Rival(rival.race, cluster, undo, rival.data)
-            driver = new.start("go", GO_CLIENT)
+            driver = new.start_go()
             driver.ask("prepare", new.endpoints(), "create", 4096, *rival.data)
             with rival.race.counting_elections(cluster, "control plane"):
                 driver.ask("time", 64, COMMAND_TIMEOUT_SECONDS, keys)
@@ -316,30 +358,54 @@ def control_plane(rival: Rival) -> Turn:
     return turn
 
 
+def shake_hands(rival: Rival, count: int) -> Turn:
+    """Four clients at a time connect to the leader, get a key and leave. Returns after that many have done so."""
+    driver = rival.start_go()
+    driver.ask("prepare", rival.endpoints(only_leader=True), "handshake", 0, *rival.data)
+    driver.ask("time", 4, COMMAND_TIMEOUT_SECONDS, count)
+    return rival.timer(driver, 4)
+
+
+def first_handshakes(rival: Rival) -> Turn:
+    def turn(_: float) -> dict[str, float]:
+        with contextlib.ExitStack() as undo:
+            single = rival.race.session.cluster(rival.cluster.system, size=1, tls=True, is_simulated=False)
+            cluster = undo.enter_context(single)
+            cluster.start()
+            new = Rival(rival.race, cluster, undo, rival.data)
+            shake_hands(new, 600)
+            return {RATE: new.last("rate")}
+
+    return turn
+
+
 class Row(NamedTuple):
-    """A row with a length has twice as many rounds, after one that is not recorded. The others make one call a turn."""
+    """A row with a length has twice as many rounds. The others make one call a turn.
+
+    A row first warms its own code, unless it is cold: then each turn starts a node.
+    """
 
     name: str
     data: Data
     prepare: Callable[[Rival], Turn]
     length: float = 1
+    setup: Setup = PLAIN
+    is_cold: bool = False
 
 
-# The first three are also the warm-up. Rows with the same data are adjacent.
-# Those that restart a node are last, because they leave a cold JVM.
+# The first three are also a cluster's warm-up. Rows with the same setup and data are adjacent.
+# Those that restart a node are their setup's last, because they leave a cold JVM.
 ROWS = [
     Row("put: 1 in flight", FEW, go("put", 256), 2),
     Row("put: 32 in flight", FEW, go("put", 256, 32), 2),
     Row("get: 32 in flight", FEW, go("get", FEW.keys, 32), 2),
     Row("list: 10 keys", FEW, go("list", 10)),
-    Row("past read: 1 key at varying revisions", FEW, go("past", 1)),
     Row("past read: 100 keys at varying revisions", FEW, go("past", 100)),
     Row("transaction: compare and put, 32 in flight", FEW, go("update", 256, 32)),
     Row("transaction: 100 puts, 4 in flight", FEW, go("transact", 100, 4)),
     Row("prefix delete: 10 keys", FEW, go("delete", 10)),
     Row("prefix delete: 10,000 keys", FEW, go("delete", 10_000), 0.5),
     Row("lease: grant, put 1 key, revoke, count", FEW, go("lease", 1)),
-    Row("lease: grant, put 1,000 keys, revoke, count", FEW, go("lease", 1000)),
     Row("lease: keep-alive", FEW, go("renew", 1)),
     Row("lock: 1 client", FEW, go("lock", 1)),
     Row("lock: 16 contenders", FEW, go("lock", 16, 16)),
@@ -348,38 +414,37 @@ ROWS = [
     Row("watch: open 1,000", FEW, go("watch", 1000)),
     Row("watch: replay 10,000 events", FEW, go("replay", 10_000)),
     Row("HTTP: get on /v1", FEW, go("v1", 1)),
-    Row("HTTP: get on /v3", FEW, go("v3", 1)),
     Row("users: repeated login", FEW, as_user(1, "login", 0)),
     Row("users: get with 1,000 permissions, 32 in flight", FEW, as_user(1000, "get", FEW.keys, 32)),
-    Row("large value: put of 64 KiB", FEW, go("put", 64 << 10)),
-    Row("large value: put of 1 MiB", FEW, go("put", 1 << 20)),
     Row("kv-cli: get", FEW, prints("get data/0000000", "get data/0000000", keys=1), 0),
-    Row("kv-cli: export of 1,000 keys", FEW, prints("export data/", "get --prefix data/"), 0),
     Row("kv-cli: load of 1,000 keys", FEW, loads(1000), 0),
-    Row("kv-cli: load of 100,000 keys", FEW, loads(100_000), 0),
-    Row("large value: get of 1 MiB", Data(10, 1 << 20), go("get", 10)),
+    Row("kv-cli: load of 25,000 keys", FEW, loads(25_000), 0),
     Row("Java: put", SOME, java("put")),
     Row("Java: get, 32 threads", SOME, java("get", 32)),
     Row("Java: lock", SOME, java("lock")),
     Row("Java: fill a cache of 10,000 keys", SOME, java("cache")),
     Row("list: 50,000 keys", MANY, go("list", MANY.keys)),
     Row("HTTP: list of 50,000 keys on /v1", MANY, go("v1", MANY.keys)),
-    Row("HTTP: list of 50,000 keys on /v3", MANY, go("v3", MANY.keys)),
     Row("kv-cli: export of 100,000 keys", BULK, prints("export data/", "get --prefix data/"), 0),
-    Row("kv-cli: list of 100,000 keys", BULK, prints("list data/", "get --prefix data/"), 0),
     Row("kv-cli: list -o json of 100,000 keys", BULK, prints("list data/ -o json", "get --prefix data/ -w json"), 0),
-    Row("list: the same 100 values of 4 KiB", LARGE, go("list", 100)),
     # The lists pass over more values than a node caches.
     Row("get: 1,000 hot values of 4 KiB beside lists", LARGE, go("get-beside-lists", 1000, 8, only_leader=True), 2),
     Row("backup: 200 MB", LARGE, backs_up, 0),
-    Row("backup: etcd's Snapshot call, 200 MB", LARGE, go("snapshot", 0, only_leader=True), 0),
     Row("backup: 4 puts in flight beside it", LARGE, beside_backups, 2),
-    Row("restore: 200 MB", LARGE, restores, 0),
-    Row("catch-up: 200 MB", LARGE, catches_up, 0),
-    Row("backup: 1 MB", ONE_MB, backs_up, 0),
-    Row("restore: 1 MB", ONE_MB, restores, 0),
-    Row("catch-up: 1 MB", ONE_MB, catches_up, 0),
-    Row("control plane: a new cluster", ONE_MB, control_plane, 0),
+    Row("restore: 200 MB", LARGE, restores, 0, is_cold=True),
+    Row("catch-up: 200 MB", LARGE, catches_up, 0, is_cold=True),
+    Row("catch-up: 1 MB", ONE_MB, catches_up, 0, is_cold=True),
+    Row("control plane: a new cluster", ONE_MB, control_plane, 0, is_cold=True),
+    Row("TLS: put, 32 in flight", FEW, go("put", 256, 32), 2, TLS),
+    Row("TLS: get, 32 in flight", FEW, go("get", FEW.keys, 32), 2, TLS),
+    Row("TLS: X25519 handshakes after the first 1,000", FEW, partial(shake_hands, count=1000), 1, TLS),
+    Row("TLS: a new node's first 600 X25519 handshakes", FEW, first_handshakes, 0, TLS, is_cold=True),
+    Row("TLS: put of 1 MiB", OF_1_MIB, go("put", 1 << 20), 1, TLS),
+    Row("TLS: get of 1 MiB", OF_1_MIB, go("get", OF_1_MIB.keys), 1, TLS),
+    Row("TLS: kv-cli export of 60 MB of binary values", OF_1_MIB, exports_binary(3000, 20_000), 0, TLS),
+    Row("TLS, half a core: put of 64 KiB, 8 in flight", OF_64_KIB, go("put", 64 << 10, 8), 2, HALF_CORE),
+    Row("TLS, half a core: get of 64 KiB, 8 in flight", OF_64_KIB, go("get", OF_64_KIB.keys, 8), 2, HALF_CORE),
+    Row("TLS, half a core: X25519 handshakes", OF_64_KIB, partial(shake_hands, count=1000), 2, HALF_CORE),
 ]
 
 
@@ -391,28 +456,32 @@ def delete(cluster: Cluster, name: str) -> None:
     cluster.compact()
 
 
-def unpacked(system: System, work: Path) -> System:
-    """Installs a tree's tarball as the manual says."""
-    if system.is_etcd:
-        return system
-    tarball = max(system.path.glob("dist/target/raftkv-*.tar.gz"), key=os.path.getmtime, default=None)
-    if not tarball or os.path.getmtime(tarball) < os.path.getmtime(system.path / "kv-server/target/kv-server.jar"):
-        raise SystemExit(f"{system.path} has no current tarball: run `mvn -B -DskipTests -Pdist,clients package` there")
-    home = work / f"installed-{system.label}"
-    home.mkdir()
-    run("tar", "-xzf", tarball, "-C", home, "--strip-components=1")
-    run(home / "bin/make-archives")
-    return System(system.label, home)
-
-
 class Race:
-    def __init__(self, session: Session, clusters: list[Cluster]) -> None:
+    def __init__(self, session: Session) -> None:
         self.session = session
-        self.clusters = clusters
+        self.clusters: list[Cluster] = []
         self.scale = session.seconds / FULL_SECONDS
         self.data: Data | None = None
-        self.elections = {cluster.system.label: 0 for cluster in clusters}
+        self.elections = {system.label: 0 for system in session.systems}
         self.log_lines: list[str] = []
+
+    @contextlib.contextmanager
+    def running(self, setup: Setup) -> Generator[None]:
+        """Provides a warm cluster of each system."""
+        with contextlib.ExitStack() as undo:
+            new = partial(self.session.cluster, tls=setup.tls, is_simulated=False)
+            self.clusters, self.data = [undo.enter_context(new(system)) for system in self.session.systems], None
+            for cluster in self.clusters:
+                for node in cluster.nodes if setup.cores else ():
+                    node.host.limit_cpu(setup.cores)
+                cluster.start()
+                has_cache = cluster.nodes[0].has_aot_cache()
+                expect(f"{cluster.name} has its AOT cache", has_cache, not cluster.system.is_etcd)
+            self.store(FEW)
+            # Without C2, the rows' own warm-up is enough.
+            if not setup.cores:
+                each(self.clusters, self.warm_up)
+            yield
 
     @contextlib.contextmanager
     def counting_elections(self, cluster: Cluster, during: str) -> Generator[None]:
@@ -437,7 +506,7 @@ class Race:
                 each(cluster.nodes, lambda node: node.post("/v3/maintenance/defragment", {}, timeout=120))
             with contextlib.ExitStack() as undo:
                 rival = Rival(self, cluster, undo, data)
-                rival.start("go", GO_CLIENT).ask("fill", rival.endpoints(), *data)
+                rival.start_go().ask("fill", rival.endpoints(), *data)
             if data in (LARGE, ONE_MB):
                 cluster.drop_history()
         self.data = data
@@ -461,7 +530,8 @@ class Race:
             for turn in turns:
                 turn(seconds / len(turns))
             # Until its first snapshot, etcd would make a new member replay the writes of all rows.
-            while cluster.system.is_etcd and int(cluster.leader().status()["raftIndex"]) <= ETCD_SNAPSHOT_COUNT:
+            needs_snapshot = cluster.system.is_etcd and not cluster.certificates
+            while needs_snapshot and int(cluster.leader().status()["raftIndex"]) <= ETCD_SNAPSHOT_COUNT:
                 turns[1](TURN_SECONDS)
             delete(cluster, "own")
 
@@ -474,8 +544,11 @@ class Race:
                 whole.callback(delete, cluster, "own")
             turns = [(cluster, row.prepare(Rival(self, cluster, whole, row.data))) for cluster in self.clusters]
             seconds = row.length * TURN_SECONDS * self.scale
-            for _, turn in turns if row.length else ():
-                turn(seconds * 1.5)
+            for cluster, turn in () if row.is_cold else turns:
+                end = time.monotonic() + ROW_WARM_UP_SECONDS * self.scale
+                turn(seconds)
+                while row.length and not cluster.system.is_etcd and time.monotonic() < end:
+                    turn(seconds)
             for number in range(self.session.rounds * (2 if row.length else 1)):
                 for cluster, turn in rotated(turns, number):
                     self.await_quiet()
@@ -516,22 +589,19 @@ def features(session: Session) -> str:
     began, chosen = time.monotonic(), session.chosen(row.name for row in ROWS)
     if not chosen:
         raise SystemExit("--only matches none of these rows:\n" + "\n".join(row.name for row in ROWS))
-    session.systems = [unpacked(system, session.work) for system in session.systems]
+    session.install_tarballs()
     secret = session.work / "cluster.secret"
     secret.touch(0o600)
     secret.write_text(secrets.token_hex(16))
     # Users need it.
     os.environ["KV_CLUSTER_SECRET_FILE"] = str(secret)
-    with session.clusters(is_simulated=False) as clusters:
-        for cluster in clusters:
-            expect(f"{cluster.name} has its AOT cache", cluster.nodes[0].has_aot_cache(), not cluster.system.is_etcd)
-        race = Race(session, clusters)
-        race.store(FEW)
-        each(clusters, race.warm_up)
-        for row in (row for row in ROWS if row.name in chosen):
-            print(f"== {row.name}, after {time.monotonic() - began:.0f} s", flush=True)
-            try:
-                race.measure(row)
-            except (RuntimeError, OSError, subprocess.CalledProcessError) as failure:
-                session.misses.append(f"{row.name}: {failure}")
-        return f"{race.table()}\ntook {time.monotonic() - began:.0f} s"
+    race = Race(session)
+    for setup, rows in itertools.groupby((row for row in ROWS if row.name in chosen), lambda row: row.setup):
+        with race.running(setup):
+            for row in rows:
+                print(f"== {row.name}, after {time.monotonic() - began:.0f} s", flush=True)
+                try:
+                    race.measure(row)
+                except (RuntimeError, OSError, subprocess.CalledProcessError) as failure:
+                    session.misses.append(f"{row.name}: {failure}")
+    return f"{race.table()}\ntook {time.monotonic() - began:.0f} s"

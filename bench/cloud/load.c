@@ -37,7 +37,7 @@ static const char *const METHODS[] = {"KV/Put",   "KV/Range",    "KV/Put", "KV/R
 enum frame_type { DATA, HEADERS, RST_STREAM = 3, SETTINGS, PING = 6, WINDOW_UPDATE = 8 };
 enum { END_STREAM = 1, ACK = 1, END_HEADERS = 4, MAX_CONCURRENT_STREAMS = 3, INITIAL_WINDOW_SIZE = 4 };
 enum { FRAME_HEADER_BYTES = 9, MAX_FRAME_BYTES = 16384, GRPC_PREFIX_BYTES = 5, WINDOW_STEP = 1 << 24 };
-enum { MAX_CALLS = 1 << 23, PAGE_KEYS = 500, GRACE_SECONDS = 30, STAMP_BYTES = 16 };
+enum { MAX_CALLS = 1 << 23, PAGE_KEYS = 500, GRACE_SECONDS = 30, EARLY_SECONDS = 5, STAMP_BYTES = 16 };
 // A value ends with this text and the time at which its put was due.
 static const char STAMP[] = "was due:";
 
@@ -53,7 +53,9 @@ static struct call {
 } calls[MAX_CALLS];
 static long started, first_unsent, succeeded, failed, received_bytes;
 static float latencies[MAX_CALLS];
-static double last_success, longest_gap;
+// The first `early` latencies end with the last call that was due before `early_end`.
+static long early;
+static double last_success, longest_gap, early_end;
 
 static int server;
 static SSL *tls;
@@ -170,6 +172,7 @@ static void count_success(double due) {
   double time = now();
   if (succeeded == MAX_CALLS) errx(1, "more than %d results", MAX_CALLS);
   latencies[succeeded++] = (time - due) * 1e3;
+  if (due < early_end) early = succeeded;
   longest_gap = fmax(longest_gap, time - last_success);
   last_success = time;
 }
@@ -232,6 +235,8 @@ static void start_tls(const char *directory) {
       SSL_CTX_load_verify_locations(context, "ca.crt", NULL) != 1) {
     errx(1, "cannot read the certificates in %s", directory);
   }
+  // Real clients use this group, but OpenSSL's configuration may prefer a slower one.
+  if (SSL_CTX_set1_groups_list(context, "X25519") != 1) errx(1, "OpenSSL lacks X25519");
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
   SSL_CTX_set_alpn_protos(context, (const byte *)"\2h2", 3);
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
@@ -306,13 +311,22 @@ static int ascending(const void *first, const void *second) {
   return (a > b) - (a < b);
 }
 
+// Sorts that part of the latencies.
+static float p99(long first, long end) {
+  qsort(latencies + first, end - first, sizeof *latencies, ascending);
+  return end > first ? latencies[first + (end - first) * 99 / 100] : 0;
+}
+
 // The wait for lost calls after the load has stopped is no gap.
 static void report(double begin, double stop, bool broke) {
   double end = now(), gap = fmax(longest_gap, fmin(end, stop) - last_success);
-  qsort(latencies, succeeded, sizeof *latencies, ascending);
-  printf("{\"ok\":%ld,\"failed\":%ld,\"seconds\":%.3f,\"p50_ms\":%.2f,\"p99_ms\":%.2f,\"gap_ms\":%.0f,\"mb\":%.1f}\n",
+  float early_p99 = p99(0, early);
+  float later_p99 = p99(early, succeeded);
+  float whole_p99 = p99(0, succeeded);
+  printf("{\"ok\":%ld,\"failed\":%ld,\"seconds\":%.3f,\"p50_ms\":%.2f,\"p99_ms\":%.2f,\"early_p99_ms\":%.2f,"
+         "\"later_p99_ms\":%.2f,\"gap_ms\":%.0f,\"mb\":%.1f}\n",
          succeeded, (operation == WATCH ? failed : started - succeeded) + broke, end - begin, latencies[succeeded / 2],
-         latencies[succeeded * 99 / 100], 1e3 * gap, received_bytes / 1e6);
+         whole_p99, early_p99, later_p99, 1e3 * gap, received_bytes / 1e6);
 }
 
 int main(int argc, char **argv) {
@@ -330,5 +344,6 @@ int main(int argc, char **argv) {
   for (size_t i = 0; i < sizeof noise; i += 4) write_word(noise + i, mrand48());
   bool connected = connect_to(argv[1], argv[10]);
   double begin = last_success = now(), stop = begin + atof(argv[8]);
+  early_end = begin + EARLY_SECONDS;
   report(begin, stop, !connected || !run(atol(argv[6]), atof(argv[7]), stop, fmin(atol(argv[9]), MAX_CALLS)));
 }

@@ -1,6 +1,7 @@
 """One run of a case: its clusters, the figures that it records, and the limits that this tree must keep."""
 
 import contextlib
+import os
 import re
 import statistics
 import threading
@@ -9,6 +10,7 @@ from collections.abc import Generator, Iterable, Iterator
 from pathlib import Path
 
 from cluster import Cluster, System, T, each
+from hardware import run
 
 THIS_TREE = "raftkv"
 
@@ -24,6 +26,10 @@ class Session:
         self.misses: list[str] = []
         self.figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
         self._lock = threading.Lock()
+
+    def install_tarballs(self) -> None:
+        """Replaces each tree by its tarball, whose nodes have the AOT cache and native cryptography."""
+        self.systems = [installed(system, self.work) for system in self.systems]
 
     @contextlib.contextmanager
     def cluster(
@@ -92,6 +98,20 @@ class Session:
                 ratio = f"{statistics.median(ours) / theirs:.2f}" if ours and theirs else ""
                 rows[-1] += [summary(values[other]), ratio]
         return markdown(*rows)
+
+
+def installed(system: System, work: Path) -> System:
+    """Installs a tree's tarball as the manual says, once."""
+    home = work / f"installed-{system.label}"
+    if system.is_etcd or system.path == home:
+        return system
+    tarball = max(system.path.glob("dist/target/raftkv-*.tar.gz"), key=os.path.getmtime, default=None)
+    if not tarball or os.path.getmtime(tarball) < os.path.getmtime(system.path / "kv-server/target/kv-server.jar"):
+        raise SystemExit(f"{system.path} has no current tarball: run `mvn -B -DskipTests -Pdist,clients package` there")
+    home.mkdir()
+    run("tar", "-xzf", tarball, "-C", home, "--strip-components=1")
+    run(home / "bin/make-archives")
+    return System(system.label, home)
 
 
 def rotated(rivals: list[T], first: int) -> list[T]:

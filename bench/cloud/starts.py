@@ -1,4 +1,4 @@
-"""Cases that follow new processes from their first request, with mutual TLS and requests to each node."""
+"""Cases that follow new processes from their first request: the tarball, with mutual TLS and requests to each node."""
 
 import contextlib
 import signal
@@ -29,6 +29,8 @@ def record_light_load(session: Session, cluster: Cluster, when: str) -> None:
     record = partial(session.record, cluster)
     record(f"{when}: 150 puts/s, p50 ms", max(it.p50_ms for it in results))
     record(f"{when}: 150 puts/s, p99 ms", max(it.p99_ms for it in results))
+    record(f"{when}: 150 puts/s, p99 of the first 5 s, ms", max(it.early_p99_ms for it in results))
+    record(f"{when}: 150 puts/s, p99 of the other 55 s, ms", max(it.later_p99_ms for it in results))
     record(f"{when}: 150 puts/s, CPU ms per s", (cluster.cpu_seconds() - cpu) * 1000 / MINUTE)
     if not cluster.system.is_etcd:
         new = [pause for node, old in zip(cluster.founders, pauses, strict=True) for pause in node.pauses()[old:]]
@@ -54,6 +56,7 @@ def record_return_of_quorum(session: Session, cluster: Cluster) -> None:
 
 def quiet_start(session: Session) -> None:
     """The first minute of light load, and then a restart."""
+    session.install_tarballs()
     for system in session.in_turns(session.systems):
         with session.cluster(system, tls=True) as cluster:
             cluster.start()
@@ -63,6 +66,7 @@ def quiet_start(session: Session) -> None:
 
 def busy_start(session: Session) -> None:
     """The first three minutes of full load; then full and light load on the warm nodes."""
+    session.install_tarballs()
     with contextlib.ExitStack() as undo:
         warm: list[Cluster] = []
         turns = list(session.in_turns(session.systems))
@@ -87,6 +91,7 @@ def busy_start(session: Session) -> None:
 
 def restarts(session: Session) -> None:
     """150 puts/s of etcd's Go client through a rolling restart. The leader is last, so a cold node takes over."""
+    session.install_tarballs()
     for system in session.in_turns(session.systems):
         with session.cluster(system, spare=1, tls=True) as cluster, contextlib.ExitStack() as undo:
             each(cluster.founders, await_ready)
