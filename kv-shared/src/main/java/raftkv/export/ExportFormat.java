@@ -26,6 +26,8 @@ public final class ExportFormat {
   /** Marks a value of bytes that would otherwise be read as text. */
   public static final String BYTES = "\\{bytes}";
 
+  private static final byte[] HEX_DIGITS = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
+
   private static final int BYTE_ORDER_MARK = 0xfeff;
   private static final int ZERO_WIDTH_SPACE = 0x200b;
 
@@ -138,17 +140,23 @@ public final class ExportFormat {
 
   /** Escapes bytes that are not text. Printable ASCII characters stay, except for backslashes. */
   public static String ofBytes(byte[] bytes) {
-    StringBuilder written = new StringBuilder(2 * bytes.length);
+    // Several times as fast as a StringBuilder in kv-cli, which runs without the C2 compiler.
+    byte[] written = new byte[4 * bytes.length];
+    int length = 0;
     for (byte one : bytes) {
       if (one == '\\') {
-        written.append("\\\\");
+        written[length++] = '\\';
+        written[length++] = '\\';
       } else if (one >= ' ' && one < 0x7f) {
-        written.append((char) one);
+        written[length++] = one;
       } else {
-        appendByte(written, one);
+        written[length++] = '\\';
+        written[length++] = 'x';
+        written[length++] = HEX_DIGITS[one >> 4 & 0xf];
+        written[length++] = HEX_DIGITS[one & 0xf];
       }
     }
-    return written.toString();
+    return new String(written, 0, length, StandardCharsets.ISO_8859_1);
   }
 
   /**

@@ -28,4 +28,17 @@ class ExportFormatTest {
     assertThat(ExportFormat.key(bytes)).isEqualTo(key);
     assertThat(ExportFormat.value(bytes, true)).isEqualTo(value);
   }
+
+  @ParameterizedTest
+  @CsvSource(
+      textBlock =
+          """
+          '',         ''
+          000a1f,     \\x00\\x0a\\x1f
+          7f80ff,     \\x7f\\x80\\xff
+          5b5c205d7e, [\\\\ ]~
+          """)
+  void escapesBytes(String hex, String written) {
+    assertThat(ExportFormat.ofBytes(HexFormat.of().parseHex(hex))).isEqualTo(written);
+  }
 }

@@ -1,6 +1,7 @@
 package raftkv.cli.load;
 
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -144,7 +145,8 @@ public final class ExportCommand implements Subcommand {
       if (entry.leaseId() != 0 && leasedEntries++ == 0) {
         firstLeasedKey = entry.key();
       }
-      out.println(LoadEntry.line(entry));
+      // println would copy the line through two buffers of characters.
+      out.writeBytes((LoadEntry.line(entry) + '\n').getBytes(StandardCharsets.UTF_8));
       entries++;
     }
   }

@@ -28,11 +28,11 @@ enum OtherFormat {
       "[ \\t]|[^ \\t]+[ \\t]{2,}[^ \\t]"),
   BLANK_END(
       "text with trailing whitespace: remove it, or write \\s", "[^ \\t]+[ \\t].*[^ \\t][ \\t]+$"),
-  OLD_LINE_ENDS("lines that end in a bare CR: save the file with LF or CRLF", "[^\\r]*+\\r"),
+  OLD_LINE_ENDS("lines that end in a bare CR: save the file with LF or CRLF", ""),
   TAB_IN_VALUE(
       "more than two columns, or a key with a space: write \\s for a space in a key, and \\t for a"
           + " tab in a value",
-      "[^ \\t]*+[ \\t][^\\t]*+\\t"),
+      ""),
   /** A value that starts with a drive or a server is a path, whatever its escapes look like. */
   WINDOWS_PATH(
       "a Windows path, whose backslashes would be read as escapes: write \\\\, or use --raw",
@@ -48,9 +48,7 @@ enum OtherFormat {
       "(?=[^ \\t]*+ )([^ \\\\]|\\\\[^tnr])*+( (\\\\s)?)?+"
           + "([^\\\\\"]|\\\\[\\\\x]|\"([^\\\\\"]|\\\\x)*+(\"|$))*+(?!(\\\\s)?$)"),
   /** As list prints it. A JSON string has no real tab or line end that an export would escape. */
-  JSON_ESCAPE(
-      "JSON with escapes of its own: use --raw",
-      "[^ \\t]++\\t[{\\[]([^\"]|\"([^\"\\\\]|\\\\[^tnr])*+\")*+\"([^\"\\\\]|\\\\[^tnr])*+\\\\"),
+  JSON_ESCAPE("JSON with escapes of its own: use --raw", "[^ \\t]++\\t[{\\[]"),
 
   NO_PROPERTY(
       "a format other than properties: write KEY=VALUE, and start a comment with #",
@@ -89,6 +87,7 @@ enum OtherFormat {
   private final String description;
   private final Pattern pattern;
 
+  /** A line has the format if it begins like this, and meets what {@link #matches} adds. */
   OtherFormat(String description, String beginning) {
     this.description = description;
     this.pattern = Pattern.compile(beginning, Pattern.DOTALL);
@@ -106,12 +105,40 @@ enum OtherFormat {
     };
   }
 
-  private boolean needsWholeLine() {
+  /**
+   * A pattern takes ten times as long as a loop for each character. So none walks through the value
+   * of an exported line: a search replaces it, or rules it out first.
+   *
+   * @param ends the line without the middle of a long value
+   */
+  private boolean matches(String line, String ends, int endOfKey) {
     return switch (this) {
-      case OLD_LINE_ENDS, TAB_IN_VALUE, BACKSLASH, JSON_ESCAPE -> true;
-      case PROPERTY_BACKSLASH, NO_SEPARATOR -> true;
-      default -> false;
+      case OLD_LINE_ENDS -> line.indexOf('\r') >= 0;
+      case TAB_IN_VALUE -> line.indexOf('\t', endOfKey + 1) >= 0;
+      case JSON_ESCAPE -> begins(line) && hasEscapeInString(line, endOfKey);
+      case BLANK_END -> !line.isEmpty() && line.charAt(line.length() - 1) <= ' ' && begins(ends);
+      case BACKSLASH, PROPERTY_BACKSLASH -> line.indexOf('\\') >= 0 && begins(line);
+      case NO_SEPARATOR -> begins(line);
+      default -> begins(ends);
     };
+  }
+
+  private boolean begins(String text) {
+    return pattern.matcher(text).lookingAt();
+  }
+
+  /** Whether a JSON string has \t, \n or \r, or is cut off after a backslash. */
+  private static boolean hasEscapeInString(String line, int from) {
+    boolean isInString = false;
+    for (int at = from; at < line.length(); at++) {
+      char next = line.charAt(at);
+      isInString ^= next == '"';
+      boolean isEscape = isInString && next == '\\';
+      if (isEscape && (++at == line.length() || "tnr".indexOf(line.charAt(at)) >= 0)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /**
@@ -155,8 +182,7 @@ enum OtherFormat {
                 + line.substring(line.length() - CHECKED_LENGTH)
             : line;
     for (OtherFormat format : values()) {
-      if (format.concerns(style, isTrusted)
-          && format.pattern.matcher(format.needsWholeLine() ? line : ends).lookingAt()) {
+      if (format.concerns(style, isTrusted) && format.matches(line, ends, end)) {
         boolean needsEscapes = style == Style.RAW && format.description.contains("\\");
         return "it looks like " + format.description + (needsEscapes ? NO_RAW_ESCAPES : "");
       }

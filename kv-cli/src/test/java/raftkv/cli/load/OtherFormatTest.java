@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.cli.load.LoadEntry.Style;
 
 @Timeout(60)
@@ -66,10 +69,55 @@ class OtherFormatTest {
     assertThat(OtherFormat.doubtAbout(exported, Style.ESCAPED, false)).isNull();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          {"a\\t"}         | true
+          ["a\\r"]         | true
+          {"a\\"\\n"}      | true
+          {"a\\\\\\n"}     | true
+          {\\"\\n"}        | true
+          {"a\\            | true
+          {"a\\\\n"}       | false
+          {"a\\\\"\\n}     | false
+          {"a\\x0a"}       | false
+          {"a"\\           | false
+          a{"\\n"}         | false
+          """)
+  void escapeCountsOnlyInsideAJsonString(String value, boolean isRefused) {
+    assertThat(OtherFormat.doubtAbout("k\"\t" + value, Style.ESCAPED, false))
+        .isEqualTo(isRefused ? "it looks like JSON with escapes of its own: use --raw" : null);
+  }
+
+  @Test
+  void tabOrCarriageReturnIsFoundAnywhereInAValue() {
+    String text = "é".repeat(3_000);
+
+    assertThat(doubtInExport("k\t" + text)).isNull();
+    assertThat(doubtInExport("k\t")).isNull();
+    assertThat(doubtInExport("k\t\t")).contains("more than two columns");
+    assertThat(doubtInExport("k " + text + "\t" + text)).contains("more than two columns");
+    assertThat(doubtInExport("\rk\tv")).contains("bare CR");
+    assertThat(doubtInExport("k\t" + text + "\r" + text)).contains("bare CR");
+  }
+
+  @Test
+  void trailingWhitespaceIsFoundBeforeACarriageReturnToo() {
+    assertThat(List.of("k\té ", "k\té\t", "k\té \r"))
+        .allSatisfy(line -> assertThat(doubtInExport(line)).contains("trailing whitespace"));
+    assertThat(doubtInExport("k\té !")).isNull();
+  }
+
   @Test
   void adviceToEscapeSaysThatRawLinesHaveNoEscapes() {
     assertThat(OtherFormat.doubtAbout("k v ", Style.RAW, false)).contains("\\s", "without --raw");
     assertThat(OtherFormat.doubtAbout("k v ", Style.ESCAPED, false)).doesNotContain("--raw");
+  }
+
+  private static @Nullable String doubtInExport(String line) {
+    return OtherFormat.doubtAbout(line, Style.ESCAPED, true);
   }
 
   private static String word(Random random) {

@@ -1,6 +1,5 @@
 package raftkv.cli.common.input;
 
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
@@ -32,6 +31,12 @@ public final class TextLines {
   private final String name;
   private final BareCr bareCr;
   private final long maxLineBytes;
+
+  /** BufferedInputStream would take a lock for each byte. */
+  private final byte[] buffer = new byte[64 << 10];
+
+  private int position;
+  private int limit;
   private byte[] line = new byte[8 << 10];
   private long number;
   private boolean followsCr;
@@ -42,7 +47,7 @@ public final class TextLines {
    * @param name the name of the input for messages
    */
   public TextLines(InputStream in, String name, BareCr bareCr, long maxLineBytes) {
-    this.in = new BufferedInputStream(in, 64 << 10);
+    this.in = in;
     this.name = name;
     this.bareCr = bareCr;
     this.maxLineBytes = maxLineBytes;
@@ -60,10 +65,10 @@ public final class TextLines {
 
   /** Whether more input has already arrived. */
   public boolean isReady() throws IOException {
-    if (followsCr && in.available() > 0) {
+    if (followsCr && (position < limit || in.available() > 0)) {
       skipLineFeed();
     }
-    return in.available() > 0;
+    return position < limit || in.available() > 0;
   }
 
   /**
@@ -75,13 +80,13 @@ public final class TextLines {
     if (followsCr) {
       skipLineFeed();
     }
-    int next = in.read();
+    int next = read();
     if (next < 0) {
       return null;
     }
     number++;
     int length = 0;
-    for (; next >= 0 && !endsLine(next); next = in.read()) {
+    for (; next >= 0 && !endsLine(next); next = read()) {
       if (length > maxLineBytes) {
         throw tooLong(number);
       }
@@ -92,6 +97,7 @@ public final class TextLines {
         line = Arrays.copyOf(line, 2 * length);
       }
       line[length++] = (byte) next;
+      length += copyOrdinaryBytes(length);
     }
     followsCr = next == '\r';
     int mark = BYTE_ORDER_MARK.length;
@@ -134,9 +140,29 @@ public final class TextLines {
 
   private void skipLineFeed() throws IOException {
     followsCr = false;
-    in.mark(1);
-    if (in.read() != '\n') {
-      in.reset();
+    int next = read();
+    if (next >= 0 && next != '\n') {
+      position--;
     }
+  }
+
+  private int read() throws IOException {
+    if (position == limit) {
+      limit = Math.max(0, in.read(buffer));
+      position = 0;
+    }
+    return position < limit ? buffer[position++] & 0xff : -1;
+  }
+
+  /** Appends the buffered bytes that need none of the checks of {@link #next}, and counts them. */
+  private int copyOrdinaryBytes(int length) {
+    long room = Math.min(limit - position, Math.min(line.length, maxLineBytes) - length);
+    int count = 0;
+    while (count < room && (buffer[position + count] & 0xff) > '\r') {
+      count++;
+    }
+    System.arraycopy(buffer, position, line, length, count);
+    position += count;
+    return count;
   }
 }

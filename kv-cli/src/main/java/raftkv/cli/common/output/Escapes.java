@@ -1,6 +1,7 @@
 package raftkv.cli.common.output;
 
-import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
+import java.util.HexFormat;
 import raftkv.cli.common.UsageError;
 import raftkv.client.Keys;
 import raftkv.export.ExportFormat;
@@ -49,18 +50,19 @@ public final class Escapes {
    * @throws UsageError if an escape is invalid
    */
   public static byte[] undone(byte[] line, int from, int toExclusive) {
-    ByteArrayOutputStream plain = new ByteArrayOutputStream(toExclusive - from);
+    byte[] plain = new byte[toExclusive - from];
+    int length = 0;
     int at = from;
     while (at < toExclusive) {
       if (line[at] != '\\') {
-        plain.write(line[at++]);
+        plain[length++] = line[at++];
         continue;
       }
       int kind = at + 1 < toExclusive ? line[at + 1] : -1;
-      plain.write(kind == 'x' ? hexByte(line, at + 2, toExclusive) : plain(kind));
+      plain[length++] = (byte) (kind == 'x' ? hexByte(line, at + 2, toExclusive) : plain(kind));
       at += kind == 'x' ? 4 : 2;
     }
-    return plain.toByteArray();
+    return Arrays.copyOf(plain, length);
   }
 
   private static int plain(int kind) {
@@ -77,11 +79,11 @@ public final class Escapes {
   }
 
   private static int hexByte(byte[] line, int at, int toExclusive) {
-    int high = at < toExclusive ? Character.digit(line[at], 16) : -1;
-    int low = at + 1 < toExclusive ? Character.digit(line[at + 1], 16) : -1;
-    if (high < 0 || low < 0) {
+    int high = at < toExclusive ? line[at] : -1;
+    int low = at + 1 < toExclusive ? line[at + 1] : -1;
+    if (!HexFormat.isHexDigit(high) || !HexFormat.isHexDigit(low)) {
       throw new UsageError("\\x requires two hex digits; write a backslash as \\\\");
     }
-    return high << 4 | low;
+    return HexFormat.fromHexDigit(high) << 4 | HexFormat.fromHexDigit(low);
   }
 }
