@@ -146,7 +146,8 @@ public final class ExportCommand implements Subcommand {
         firstLeasedKey = entry.key();
       }
       // println would copy the line through two buffers of characters.
-      out.writeBytes((LoadEntry.line(entry) + '\n').getBytes(StandardCharsets.UTF_8));
+      String line = LoadEntry.line(entry) + System.lineSeparator();
+      out.writeBytes(line.getBytes(StandardCharsets.UTF_8));
       entries++;
     }
   }
