@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.apache.logging.log4j.LogManager;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Causes;
 
@@ -37,6 +36,8 @@ public final class NativeCrypto extends Provider {
   private static final List<String> CURVES =
       List.of("(1.2.840.10045.3.1.7)", "(1.3.132.0.34)", "(1.3.132.0.35)");
 
+  private static volatile String inUse = "Java";
+
   NativeCrypto(Provider corretto) {
     super("raftkv", "1", "AES-GCM and signatures from " + corretto.getInfo());
     offer("Cipher", RecordCipher.ALGORITHM, _ -> true, () -> new RecordCipher(corretto));
@@ -48,9 +49,14 @@ public final class NativeCrypto extends Provider {
     offerSignature(corretto, "Ed25519", key -> key instanceof EdECKey);
   }
 
-  /** Installs the provider if it can, and logs the result. Call it before anything uses TLS. */
+  /** Whose cryptography this process uses, and if it is Java's, why. */
+  public static String inUse() {
+    return inUse;
+  }
+
+  /** Installs the provider if it can. Call it before anything uses TLS. */
   static void install() {
-    LogManager.getLogger(NativeCrypto.class).info("cryptography: {}", tryToInstall());
+    inUse = tryToInstall();
   }
 
   @SuppressWarnings("restricted") // The launchers enable native access.

@@ -1,6 +1,7 @@
 package raftkv.server;
 
 import java.util.stream.Collectors;
+import raftkv.net.NativeCrypto;
 import raftkv.os.BuildCommit;
 import raftkv.ports.SnapshotFile;
 import raftkv.raft.DurableState;
@@ -41,7 +42,7 @@ final class StartupLog {
         + config.times().electionTimeoutMaxMs()
         + " heartbeat-ms="
         + config.times().heartbeatMs()
-        + (config.tls() == null ? "" : " tls=on")
+        + (config.tls() == null ? "" : " tls=on cryptography=\"" + NativeCrypto.inUse() + "\"")
         + (config.secret() == null ? "" : " cluster-secret=on")
         + " heap-mb="
         + (dependencies.heapBytes() >> 20)
