@@ -175,7 +175,7 @@ def start_driver(
 ) -> Driver:
     if not GO_CLIENT.is_file() or not (SOURCE_TREE / "bench/target/lib").is_dir():
         raise SystemExit("run `bench/peers.sh go-client` and `mvn -B -DskipTests -Pclients package` first")
-    tls = [cluster.certificates / "client-load"] if cluster.certificates else []
+    tls = filter(None, [cluster.client_files])
     process = undo.enter_context(on_spare_host(cluster, name, *command, *tls, host=host))
     return Driver(process, reports, cluster.logs / f"{cluster.name}-{name}-reports.log")
 

@@ -105,9 +105,6 @@ class Rival:
     def start(self, name: str, *command: object) -> Driver:
         return start_driver(self.undo, self.cluster, {"features": self.reports}, name, *command)
 
-    def start_go(self) -> Driver:
-        return self.start("go", GO_CLIENT, *filter(None, [self.cluster.client_files]))
-
     def endpoints(self, only_leader: bool = False) -> str:
         nodes = [self.cluster.leader()] if only_leader else self.cluster.founders
         scheme = "https" if self.cluster.certificates else "http"
@@ -153,7 +150,7 @@ def go(
     name: str, number: int, in_flight: int = 1, only_leader: bool = False, user: str = ""
 ) -> Callable[[Rival], Turn]:
     def prepare(rival: Rival) -> Turn:
-        driver = rival.start_go()
+        driver = rival.start("go", GO_CLIENT)
         if user:
             driver.ask("user", user, PASSWORD)
         # etcd has one JSON API.
@@ -347,7 +344,7 @@ def control_plane(rival: Rival) -> Turn:
             cluster = undo.enter_context(rival.race.session.cluster(rival.cluster.system, is_simulated=False))
             cluster.start()
             new = Rival(rival.race, cluster, undo, rival.data)
-            driver = new.start_go()
+            driver = new.start("go", GO_CLIENT)
             driver.ask("prepare", new.endpoints(), "create", 4096, *rival.data)
             with rival.race.counting_elections(cluster, "control plane"):
                 driver.ask("time", 64, COMMAND_TIMEOUT_SECONDS, keys)
@@ -360,7 +357,7 @@ def control_plane(rival: Rival) -> Turn:
 
 def shake_hands(rival: Rival, count: int) -> Turn:
     """Four clients at a time connect to the leader, get a key and leave. Returns after that many have done so."""
-    driver = rival.start_go()
+    driver = rival.start("go", GO_CLIENT)
     driver.ask("prepare", rival.endpoints(only_leader=True), "handshake", 0, *rival.data)
     driver.ask("time", 4, COMMAND_TIMEOUT_SECONDS, count)
     return rival.timer(driver, 4)
@@ -506,7 +503,7 @@ class Race:
                 each(cluster.nodes, lambda node: node.post("/v3/maintenance/defragment", {}, timeout=120))
             with contextlib.ExitStack() as undo:
                 rival = Rival(self, cluster, undo, data)
-                rival.start_go().ask("fill", rival.endpoints(), *data)
+                rival.start("go", GO_CLIENT).ask("fill", rival.endpoints(), *data)
             if data in (LARGE, ONE_MB):
                 cluster.drop_history()
         self.data = data
