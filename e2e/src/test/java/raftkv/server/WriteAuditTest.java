@@ -86,7 +86,7 @@ class WriteAuditTest {
   }
 
   @Test
-  void leasedPutsAndRequestsThatChangeNoAuditedKeyAreNotRecorded() throws IOException {
+  void requestsThatChangeNoAuditedKeyAreNotRecorded() throws IOException {
     String large = "v".repeat(200_000);
     client.ok("KV/Put", "{'key':'<a/1>','value':'<%s>'}".formatted(large));
     assertThat(newEvents("key")).containsExactly("a/1");
@@ -101,16 +101,46 @@ class WriteAuditTest {
     // The result has a large value, so it does not travel with the outcome.
     String get = "{'request_range':{'key':'<a/1>'}}";
     client.ok("KV/Txn", "{%s,'success':[%s],'failure':[%s]}".formatted(FAILS, put("a/1"), get));
-    client.ok("KvService/Put", "{'key':'a/ttl','value':'v','ttl_ms':600000}");
-    client.ok("Lease/LeaseGrant", "{'ID':7,'TTL':600}");
-    client.ok("KV/Put", "{'key':'<a/leased>','lease':7}");
-    client.ok("KV/Put", "{'key':'<a/leased>','ignore_lease':true}");
-    client.ok("Lease/LeaseRevoke", "{'ID':7}");
+    client.ok("KvService/Put", "{'key':'b/ttl','value':'v','ttl_ms':600000}");
     assertThat(client.error("KV/Put", "{'key':'<a/absent>','ignore_value':true}")).isNotEmpty();
     assertThat(newEvents("key")).isEmpty();
 
     client.ok("KV/Put", "{'key':'<a/1>','ignore_lease':true,'prev_kv':true}");
     assertThat(newEvents("key", "keys")).containsExactly("a/1 1");
+  }
+
+  @Test
+  void leasedPutsAreRecordedButNotTheEndOfTheirLease() throws IOException {
+    client.ok("KV/Put", "{'key':'<a/flag>'}");
+    client.ok("KvService/Put", "{'key':'a/flag','value':'on','ttl_ms':600000}");
+    client.ok("Lease/LeaseGrant", "{'ID':7,'TTL':600}");
+    client.ok("KV/Put", "{'key':'<a/leased>','lease':7}");
+    client.ok("KV/Put", "{'key':'<a/leased>','ignore_lease':true}");
+    client.ok("Lease/LeaseRevoke", "{'ID':7}");
+
+    assertThat(newEvents("event", "key", "keys"))
+        .containsExactly(
+            "write a/flag 1",
+            "write a/flag 1",
+            "leased_write a/leased 1",
+            "leased_write a/leased 1");
+  }
+
+  @Test
+  void heartbeatsHideNoOtherWriteOfTheirCaller() throws IOException {
+    String heartbeat = "{'request_put':{'key':'<a/up>','lease':7}}";
+    client.ok("Lease/LeaseGrant", "{'ID':7,'TTL':600}");
+    for (int i = 0; i < 100; i++) {
+      client.ok("KV/Txn", "{'success':[%s]}".formatted(heartbeat));
+    }
+    assertThat(newEvents("event")).hasSizeLessThan(10).containsOnly("leased_write");
+
+    client.ok("KV/Txn", "{'success':[%s,%s]}".formatted(heartbeat, put("a/deploy")));
+    client.ok("KV/Txn", "{'success':[%s]}".formatted(heartbeat.replace("up", "deploy")));
+    client.ok("KV/Txn", "{'success':[%s]}".formatted(heartbeat.replace("up", "temporary")));
+
+    assertThat(newEvents("event", "key", "keys"))
+        .containsExactly("write a/deploy 2", "write a/deploy 1", "leased_write a/temporary 1");
   }
 
   private static String put(String key) {
@@ -124,7 +154,7 @@ class WriteAuditTest {
     List<String> events =
         Files.readAllLines(node.dataDirectory.resolve(AuditFile.NAME)).stream()
             .map(line -> JsonParser.parseString(line).getAsJsonObject())
-            .filter(line -> line.get("event").getAsString().equals("write"))
+            .filter(line -> line.get("event").getAsString().endsWith("write"))
             .skip(seen)
             .map(line -> describe(line, fields))
             .toList();

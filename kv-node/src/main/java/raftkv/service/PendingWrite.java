@@ -65,7 +65,7 @@ record PendingWrite<A>(
       return;
     }
     if (exchange.responder.credentials().auditsWrites()) {
-      exchange.audit = exchange.responder.credentials().auditOf(decode());
+      exchange.audit = exchange.responder.credentials().auditOf(decode(), machine);
     }
     // Only the node knows whether its state may be read. It does not get time to wait for that.
     scheduler.requests.read(
@@ -90,7 +90,7 @@ record PendingWrite<A>(
   Consumer<Outcome<Written>> outcomeHandler(KvCommand command) {
     exchange.touch(Cost.keysOf(command, machine));
     if (exchange.responder.credentials().auditsWrites()) {
-      exchange.audit = exchange.responder.credentials().auditOf(command);
+      exchange.audit = exchange.responder.credentials().auditOf(command, machine);
     }
     Consumer<Outcome<Written>> handler =
         ticket == Txn.NO_TICKET ? this::onOutcome : new ResultClaim<>(this)::onOutcome;

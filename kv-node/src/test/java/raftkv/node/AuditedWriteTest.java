@@ -95,7 +95,7 @@ final class AuditedWriteTest extends MemberCluster {
 
   @Test
   void writeWhoseResultIsLostIsLoggedWithItsIndexButNoCount() {
-    AuditedWrite write = Objects.requireNonNull(callerOf(node(1)).auditOf(PUT));
+    AuditedWrite write = Objects.requireNonNull(callerOf(node(1)).auditOf(PUT, node(1).machine));
 
     write.answered(new KvAnswer.AnswerForgotten(7), false);
     write.answered(new Txn.Withheld(7), false);

@@ -3,9 +3,11 @@ package raftkv.service.auth;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -89,7 +91,7 @@ public final class AuditLog {
   private long deletionWindowStartNanos;
   private int queuedBytes;
 
-  final WriteEvents writes;
+  private final Map<WriteEvents.Kind, WriteEvents> writes = new EnumMap<>(WriteEvents.Kind.class);
   private List<KeyRange> prefixes = List.of();
 
   AuditLog(EventLoop loop, Worker worker, Sink sink, LongSupplier wallMillis) {
@@ -97,12 +99,18 @@ public final class AuditLog {
     this.worker = worker;
     this.sink = sink;
     this.wallMillis = wallMillis;
-    this.writes = new WriteEvents(loop, this);
+    for (WriteEvents.Kind kind : WriteEvents.Kind.values()) {
+      writes.put(kind, new WriteEvents(kind, loop, this));
+    }
   }
 
   /** Also records the writes that change these prefixes. */
   public void logWritesTo(List<KeyRange> audited) {
     prefixes = List.copyOf(audited);
+  }
+
+  WriteEvents writes(WriteEvents.Kind kind) {
+    return Objects.requireNonNull(writes.get(kind));
   }
 
   List<KeyRange> prefixes() {

@@ -6,6 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal.Fate;
 import raftkv.raft.Bytes;
+import raftkv.service.auth.WriteEvents.Kind;
+import raftkv.state.KvStateMachine;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
 import raftkv.state.model.KvCommand;
@@ -26,7 +28,7 @@ public final class AuditedWrite {
   /**
    * What a write has done to the audited prefixes, or may have done.
    *
-   * @param key the first key; for a range, where it enters the prefix
+   * @param key the first key of the most important kind; for a range, where it enters the prefix
    * @param keys the number of changed keys; 0 if unknown
    * @param index the log index of the write; 0 if unknown
    */
@@ -36,44 +38,67 @@ public final class AuditedWrite {
    * A put or delete that matches, or a transaction that contains one.
    *
    * @param position its place in its branch
-   * @param key its first key in a prefix, in either branch
+   * @param key its first key of that kind in a prefix, in either branch
+   * @param kind the most important one in it
    * @param isInside false for a range that also has keys outside the prefix
    */
   private record Match(
-      int position, String key, boolean isInside, List<Match> then, List<Match> otherwise) {}
+      int position,
+      String key,
+      Kind kind,
+      boolean isInside,
+      List<Match> then,
+      List<Match> otherwise) {}
 
   private final Match request;
-  private final WriteEvents events;
+  private final AuditLog log;
   private final Credentials caller;
   private @Nullable String firstKey;
+  private Kind kind = Kind.LASTING;
   private long keys;
   private boolean isCountExact = true;
 
-  private AuditedWrite(Match request, WriteEvents events, Credentials caller) {
+  private AuditedWrite(Match request, AuditLog log, Credentials caller) {
     this.request = request;
-    this.events = events;
+    this.log = log;
     this.caller = caller;
   }
 
-  /** Returns null if the command cannot change a prefix, except by a leased put or a revoke. */
+  /** Returns null if the command cannot change a prefix, except by a revoke. */
   static @Nullable AuditedWrite of(
-      KvCommand command, List<KeyRange> prefixes, WriteEvents events, Credentials caller) {
+      KvCommand command, KvStateMachine machine, AuditLog log, Credentials caller) {
+    List<KeyRange> prefixes = log.prefixes();
     Match match = null;
     if (command instanceof Txn txn) {
-      match = match(0, txn.branches(), prefixes);
+      match = match(0, txn.branches(), prefixes, machine);
     } else if (command instanceof KvCommand.OfKey single) {
-      match = match(0, single.key(), prefixes);
+      match = isAudited(single.key(), prefixes) ? match(0, single.key(), Kind.LASTING) : null;
     }
-    return match == null ? null : new AuditedWrite(match, events, caller);
+    return match == null ? null : new AuditedWrite(match, log, caller);
   }
 
-  private static @Nullable Match match(int position, Bytes key, List<KeyRange> prefixes) {
+  private static boolean isAudited(Bytes key, List<KeyRange> prefixes) {
     for (int i = 0; i < prefixes.size(); i++) {
       if (startsWith(key, prefixes.get(i).from())) {
-        return match(position, KeyRange.only(key), prefixes);
+        return true;
       }
     }
-    return null;
+    return false;
+  }
+
+  /**
+   * The result does not say what a put has replaced, so this node's state does. If that is behind,
+   * the write may be charged to another budget.
+   */
+  private static Kind kindOf(TxnStep.Store store, KvStateMachine machine) {
+    if (store.lease() == TxnStep.LeaseChange.NONE) {
+      return Kind.LASTING;
+    }
+    KvEntry current = machine.get(store.key());
+    if (current == null) {
+      return Kind.NEW_LEASED;
+    }
+    return current.lease() == KvEntry.NO_LEASE ? Kind.LASTING : Kind.HEARTBEAT;
   }
 
   private static boolean startsWith(Bytes key, byte[] prefix) {
@@ -84,6 +109,10 @@ public final class AuditedWrite {
     return same == prefix.length;
   }
 
+  private static Match match(int position, Bytes key, Kind kind) {
+    return leaf(position, KeyRange.only(key).from(), kind, true);
+  }
+
   private static @Nullable Match match(int position, KeyRange range, List<KeyRange> prefixes) {
     byte[] entry = null;
     for (KeyRange prefix : prefixes) {
@@ -91,36 +120,47 @@ public final class AuditedWrite {
         continue;
       }
       if (prefix.encloses(range)) {
-        return new Match(
-            position, ChangeDescription.ofKey(range.from()), true, List.of(), List.of());
+        return leaf(position, range.from(), Kind.LASTING, true);
       }
       byte[] from = prefix.contains(range.from()) ? range.from() : prefix.from();
       if (entry == null || Arrays.compareUnsigned(from, entry) < 0) {
         entry = from;
       }
     }
-    return entry == null
-        ? null
-        : new Match(position, ChangeDescription.ofKey(entry), false, List.of(), List.of());
+    return entry == null ? null : leaf(position, entry, Kind.LASTING, false);
   }
 
-  private static @Nullable Match match(int position, TxnBranches txn, List<KeyRange> prefixes) {
-    List<Match> then = matches(txn.then(), prefixes);
-    List<Match> otherwise = matches(txn.otherwise(), prefixes);
-    List<Match> first = then.isEmpty() ? otherwise : then;
-    return first.isEmpty() ? null : new Match(position, first.get(0).key, true, then, otherwise);
+  private static @Nullable Match match(
+      int position, TxnBranches txn, List<KeyRange> prefixes, KvStateMachine machine) {
+    List<Match> then = matches(txn.then(), prefixes, machine);
+    List<Match> otherwise = matches(txn.otherwise(), prefixes, machine);
+    Match first = foremost(foremost(null, then), otherwise);
+    return first == null ? null : new Match(position, first.key, first.kind, true, then, otherwise);
   }
 
-  private static List<Match> matches(List<TxnStep> steps, List<KeyRange> prefixes) {
+  private static @Nullable Match foremost(@Nullable Match earlier, List<Match> matches) {
+    Match first = earlier;
+    for (int i = 0; i < matches.size(); i++) {
+      first = first == null || matches.get(i).kind.outranks(first.kind) ? matches.get(i) : first;
+    }
+    return first;
+  }
+
+  private static Match leaf(int position, byte[] key, Kind kind, boolean isInside) {
+    return new Match(position, ChangeDescription.ofKey(key), kind, isInside, List.of(), List.of());
+  }
+
+  private static List<Match> matches(
+      List<TxnStep> steps, List<KeyRange> prefixes, KvStateMachine machine) {
     List<Match> matches = List.of();
     for (int i = 0; i < steps.size(); i++) {
       Match match = null;
       if (steps.get(i) instanceof TxnStep.Nested nested) {
-        match = match(i, nested.branches(), prefixes);
+        match = match(i, nested.branches(), prefixes, machine);
       } else if (steps.get(i) instanceof TxnStep.Remove remove) {
         match = match(i, remove.range(), prefixes);
-      } else if (steps.get(i) instanceof TxnStep.Store store && store.leaseNumber() == 0) {
-        match = match(i, store.key(), prefixes);
+      } else if (steps.get(i) instanceof TxnStep.Store store && isAudited(store.key(), prefixes)) {
+        match = match(i, store.key(), kindOf(store, machine));
       }
       if (match != null) {
         matches = matches.isEmpty() ? new ArrayList<>() : matches;
@@ -133,7 +173,7 @@ public final class AuditedWrite {
   /** The write has ended without an answer from the state machine. */
   public void refused(Fate fate) {
     if (fate != Fate.NOT_APPLIED) {
-      log(new Change(request.key, 0, 0, fate));
+      log(request.kind, new Change(request.key, 0, 0, fate));
     }
   }
 
@@ -143,37 +183,42 @@ public final class AuditedWrite {
    */
   public void answered(KvAnswer answer, boolean otherCopyUndecided) {
     if (answer instanceof KvAnswer.AnswerForgotten forgotten) {
-      log(new Change(request.key, 0, forgotten.index(), Fate.APPLIED));
+      log(request.kind, new Change(request.key, 0, forgotten.index(), Fate.APPLIED));
     } else if (answer instanceof KvAnswer.Refused refused) {
       refused(refused.refusal(otherCopyUndecided).fate());
     } else if (answer instanceof Txn.Done done) {
       count(request, done.result());
       if (firstKey != null) {
-        log(new Change(firstKey, isCountExact ? keys : 0, done.index(), Fate.APPLIED));
+        log(kind, new Change(firstKey, isCountExact ? keys : 0, done.index(), Fate.APPLIED));
       }
     } else if (answer instanceof KvAnswer.Result result && result.succeeded()) {
       long known = result instanceof Txn.Withheld ? 0 : 1;
-      log(new Change(request.key, known, result.index(), Fate.APPLIED));
+      log(request.kind, new Change(request.key, known, result.index(), Fate.APPLIED));
     }
   }
 
-  private void log(Change change) {
-    events.add(caller.subject(), caller.client().port(), change);
+  private void log(Kind budget, Change change) {
+    log.writes(budget).add(caller.subject(), caller.client().port(), change);
   }
 
   private void count(Match match, TxnResult result) {
     long changed = 0;
+    Kind done = match.kind;
     if (result instanceof TxnResult.Branch branch) {
       for (Match step : branch.succeeded() ? match.then : match.otherwise) {
         count(step, branch.results().get(step.position));
       }
     } else if (result instanceof TxnResult.Removed removed) {
       changed = removed.count();
-    } else if (result instanceof TxnResult.Stored stored && stored.lease() == KvEntry.NO_LEASE) {
+    } else if (result instanceof TxnResult.Stored stored) {
       changed = 1;
+      done = stored.lease() == KvEntry.NO_LEASE ? Kind.LASTING : done;
     }
     if (changed > 0) {
-      firstKey = firstKey == null ? match.key : firstKey;
+      if (firstKey == null || done.outranks(kind)) {
+        firstKey = match.key;
+        kind = done;
+      }
       keys += changed;
       isCountExact &= match.isInside;
     }

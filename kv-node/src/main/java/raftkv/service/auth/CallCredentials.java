@@ -117,7 +117,7 @@ final class CallCredentials implements Credentials {
   }
 
   @Override
-  public @Nullable AuditedWrite auditOf(KvCommand command) {
-    return AuditedWrite.of(command, audit.prefixes(), audit.writes, this);
+  public @Nullable AuditedWrite auditOf(KvCommand command, KvStateMachine machine) {
+    return AuditedWrite.of(command, machine, audit, this);
   }
 }

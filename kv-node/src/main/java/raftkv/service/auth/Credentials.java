@@ -67,7 +67,7 @@ public interface Credentials {
   /**
    * What records the outcome of the caller's write; null unless it can change an audited prefix.
    */
-  default @Nullable AuditedWrite auditOf(KvCommand command) {
+  default @Nullable AuditedWrite auditOf(KvCommand command, KvStateMachine machine) {
     return null;
   }
 }

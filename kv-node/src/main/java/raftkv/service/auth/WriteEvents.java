@@ -11,7 +11,7 @@ import raftkv.service.auth.AuditLog.Subject;
 import raftkv.service.auth.AuditedWrite.Change;
 
 /**
- * Decides which writes to audited prefixes get a line, and summarizes the others. Owned by the
+ * Decides which writes of one {@link Kind} get a line, and summarizes the others. Owned by the
  * loop.
  *
  * <p>A busy writer must not hide a rare one, even if both have the same user and host. So nobody
@@ -29,9 +29,6 @@ import raftkv.service.auth.AuditedWrite.Change;
  * lines wait for the disk, so it bounds those too.
  */
 final class WriteEvents {
-  /** About 2,500 lines. One caller's flood needs more than a week to rotate a change away. */
-  static final int BYTES_PER_WINDOW = 512 << 10;
-
   static final long WINDOW_NANOS = TimeUnit.HOURS.toNanos(1);
 
   /** A caller stops when the node has only this many times its own bytes left. */
@@ -42,10 +39,43 @@ final class WriteEvents {
 
   private static final int REPEAT_FACTOR = 32;
 
+  /**
+   * The writes that share a budget, the most important first. Locks and heartbeats never end, so
+   * theirs are small: any number of them needs more than a month to rotate a deploy away.
+   */
+  enum Kind {
+    /**
+     * A delete, a put without a lease, or any put over a permanent key. About 2,500 lines. One
+     * caller's flood needs more than a week to rotate a change away.
+     */
+    LASTING("write", 512 << 10, AuditLog.WINDOW_NANOS),
+
+    /** A leased put of a new key, such as a lock or a temporary setting. About 100 lines. */
+    NEW_LEASED("leased_write", 20 << 10, WINDOW_NANOS),
+
+    /** A leased put over a leased key. About 40 lines. */
+    HEARTBEAT("leased_write", 8 << 10, WINDOW_NANOS);
+
+    final int bytesPerWindow;
+    private final String event;
+    private final long summaryNanos;
+
+    Kind(String event, int bytesPerWindow, long summaryNanos) {
+      this.event = event;
+      this.bytesPerWindow = bytesPerWindow;
+      this.summaryNanos = summaryNanos;
+    }
+
+    boolean outranks(Kind other) {
+      return compareTo(other) < 0;
+    }
+  }
+
   private record Connection(Subject caller, int port) {}
 
   private record Repeat(Subject caller, String key, long keys) {}
 
+  private final Kind kind;
   private final EventLoop loop;
   private final AuditLog log;
   private final Map<Record, Integer> accounts = new LinkedHashMap<>();
@@ -55,7 +85,8 @@ final class WriteEvents {
   private long suppressed;
   private LongSummaryStatistics suppressedIndexes = new LongSummaryStatistics();
 
-  WriteEvents(EventLoop loop, AuditLog log) {
+  WriteEvents(Kind kind, EventLoop loop, AuditLog log) {
+    this.kind = kind;
     this.loop = loop;
     this.log = log;
   }
@@ -70,7 +101,7 @@ final class WriteEvents {
     }
     Connection connection = new Connection(caller, port);
     Repeat repeat = new Repeat(caller, change.key(), change.keys());
-    int left = BYTES_PER_WINDOW - spentBytes - CALLER_FACTOR * spentBy(caller);
+    int left = kind.bytesPerWindow - spentBytes - CALLER_FACTOR * spentBy(caller);
     if (CONNECTION_FACTOR * spentBy(connection) < left && REPEAT_FACTOR * spentBy(repeat) < left) {
       int bytes = enqueue(lineOf(caller, change));
       spentBytes += bytes;
@@ -79,7 +110,7 @@ final class WriteEvents {
       return;
     }
     if (suppressed++ == 0) {
-      loop.schedule(this::summarize, AuditLog.WINDOW_NANOS);
+      loop.schedule(this::summarize, kind.summaryNanos);
     }
     if (change.index() != 0) {
       suppressedIndexes.accept(change.index());
@@ -91,7 +122,7 @@ final class WriteEvents {
   }
 
   private JsonObject lineOf(Subject caller, Change change) {
-    JsonObject line = log.line("write", caller, caller.user());
+    JsonObject line = log.line(kind.event, caller, caller.user());
     line.addProperty("key", change.key());
     if (change.keys() != 0) {
       line.addProperty("keys", change.keys());
@@ -109,7 +140,7 @@ final class WriteEvents {
       loop.schedule(this::summarize, AuditLog.WINDOW_NANOS);
       return;
     }
-    JsonObject line = log.line("write_summary");
+    JsonObject line = log.line(kind.event + "_summary");
     line.addProperty("requests", suppressed);
     if (suppressedIndexes.getCount() > 0) {
       line.addProperty("first_index", suppressedIndexes.getMin());

@@ -10,6 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.errors.Refusal.Fate;
 import raftkv.service.auth.AuditLog.Subject;
+import raftkv.service.auth.WriteEvents.Kind;
 import raftkv.state.model.KeyRange;
 
 class WriteEventsTest {
@@ -21,7 +22,8 @@ class WriteEventsTest {
   private long index;
 
   private void write(Subject caller, int port, String key) {
-    log.writes.add(caller, port, new AuditedWrite.Change(key, 1, ++index, Fate.APPLIED));
+    log.writes(Kind.LASTING)
+        .add(caller, port, new AuditedWrite.Change(key, 1, ++index, Fate.APPLIED));
   }
 
   /** The busy writers use so many connections and keys, all as the caller that deploys. */
@@ -45,7 +47,7 @@ class WriteEventsTest {
       write(CALLER, i, "prod/" + i);
     }
     loop.drainWorker();
-    assertThat(String.join("", lines)).hasSizeLessThan(WriteEvents.BYTES_PER_WINDOW / 4 + 200);
+    assertThat(String.join("", lines)).hasSizeLessThan(Kind.LASTING.bytesPerWindow / 4 + 200);
     lines.clear();
 
     write(new Subject(CALLER.method(), "ann", CALLER.address()), 1, "prod/a");
@@ -56,12 +58,51 @@ class WriteEventsTest {
     assertThat(lines).hasSize(3);
   }
 
+  /** A node keeps at least four full files of 8 MiB. */
+  @ParameterizedTest
+  @CsvSource({"1, 2", "300, 24"})
+  void monthOfHeartbeatsAndLocksRotatesNoDeployAway(int hosts, int maxMebibytes) {
+    for (int hour = 0; hour < 31 * 24; hour++) {
+      for (int i = 0; i < 300; i++) {
+        Subject host = new Subject(CALLER.method(), "", "10.0.0." + i % hosts);
+        leased(Kind.HEARTBEAT, host, "prod/up/" + i % hosts);
+        leased(Kind.NEW_LEASED, host, "prod/lock/" + index);
+        loop.advance(WriteEvents.WINDOW_NANOS / 300);
+        loop.drainWorker();
+      }
+    }
+    write(new Subject(CALLER.method(), "", "10.0.0.0"), 1, "prod/deploy");
+    loop.drainWorker();
+
+    assertThat(lines).last().asString().contains("\"event\":\"write\"", "prod/deploy");
+    assertThat(lines.stream().mapToInt(line -> line.length() + 1).sum())
+        .isBetween(1 << 20, maxMebibytes << 20);
+    assertThat(lines.stream().filter(line -> line.contains("leased_write_summary")).count())
+        .isBetween(700L, 2L * 31 * 24);
+  }
+
+  @Test
+  void heartbeatsOfAFleetHideNoTemporarySetting() {
+    for (int i = 0; i < 5_000; i++) {
+      leased(Kind.HEARTBEAT, new Subject("m", "", "host" + i), "prod/up/" + i);
+    }
+    leased(Kind.NEW_LEASED, CALLER, "prod/maintenance");
+    loop.drainWorker();
+
+    assertThat(lines).hasSizeLessThan(100).last().asString().contains("prod/maintenance");
+  }
+
+  private void leased(Kind kind, Subject caller, String key) {
+    log.writes(kind).add(caller, 1, new AuditedWrite.Change(key, 1, ++index, Fate.APPLIED));
+  }
+
   @Test
   void suppressedWritesAreSummarizedUntilTheBudgetIsRenewed() {
     for (int i = 0; i < 1_000; i++) {
       write(CALLER, 1, "prod/heartbeat");
     }
-    log.writes.add(CALLER, 1, new AuditedWrite.Change("prod/heartbeat", 1, 0, Fate.UNKNOWN));
+    log.writes(Kind.LASTING)
+        .add(CALLER, 1, new AuditedWrite.Change("prod/heartbeat", 1, 0, Fate.UNKNOWN));
     loop.drainWorker();
     int listed = lines.size();
     lines.clear();
@@ -96,7 +137,7 @@ class WriteEventsTest {
     log.deleted(CALLER, new RangeDeletion(List.of(all), 7, Fate.APPLIED));
     loop.drainWorker();
 
-    assertThat(String.join("", lines)).hasSizeLessThan(WriteEvents.BYTES_PER_WINDOW + 500);
+    assertThat(String.join("", lines)).hasSizeLessThan(Kind.LASTING.bytesPerWindow + 500);
     assertThat(lines).last().asString().contains("\"event\":\"delete\"");
     loop.advance(AuditLog.WINDOW_NANOS);
     loop.drainWorker();
