@@ -11,7 +11,7 @@ import java.io.Reader;
 import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.stream.IntStream;
+import java.util.Arrays;
 import org.yaml.snakeyaml.reader.UnicodeReader;
 import raftkv.cli.common.input.Utf8;
 import raftkv.cli.load.ConfigFormat;
@@ -20,6 +20,7 @@ import raftkv.export.ExportFormat;
 /** The text of a file that is within the size limit. It is held as UTF-8, which is compact. */
 final class SourceText {
   private static final int BEGINNING_BYTES = 4_096;
+  private static final int CHUNK_CHARS = 8_192;
 
   private final byte[] bytes;
   private final String beginning;
@@ -36,23 +37,30 @@ final class SourceText {
     source.checkLimit(Source.NO_LINE, saved.length, ConfigFormat.MAX_BYTES, "bytes");
     ByteArrayOutputStream text = new ByteArrayOutputStream(saved.length);
     try (Writer out = new OutputStreamWriter(text, StandardCharsets.UTF_8)) {
-      new UnicodeReader(new ByteArrayInputStream(saved)).transferTo(out);
-    } catch (CharacterCodingException notText) {
-      IntStream characters = new String(saved, StandardCharsets.UTF_8).chars();
-      throw source.mistake(lineOf('\ufffd', characters), Utf8.NOT_TEXT);
+      copy(new UnicodeReader(new ByteArrayInputStream(saved)), out);
     }
     byte[] bytes = text.toByteArray();
+    long line = 1;
     for (byte next : bytes) {
+      line += next == '\n' ? 1 : 0;
       if (next == 0) {
-        IntStream characters = IntStream.range(0, bytes.length).map(at -> bytes[at]);
-        throw source.mistake(lineOf('\0', characters), Utf8.NOT_TEXT);
+        throw source.mistake(line, Utf8.NOT_TEXT);
       }
     }
     return new SourceText(bytes);
   }
 
-  private static long lineOf(char wanted, IntStream text) {
-    return 1 + text.takeWhile(next -> next != wanted).filter(next -> next == '\n').count();
+  /** Writes a NUL where decoding fails. transferTo would lose the lines just before that. */
+  private static void copy(Reader in, Writer out) throws IOException {
+    char[] chunk = new char[CHUNK_CHARS + 1];
+    try {
+      for (int read = 0; read >= 0; read = in.read(chunk, 0, CHUNK_CHARS)) {
+        out.write(chunk, 0, read);
+        Arrays.fill(chunk, '\0');
+      }
+    } catch (CharacterCodingException notText) {
+      out.write(chunk);
+    }
   }
 
   int size() {

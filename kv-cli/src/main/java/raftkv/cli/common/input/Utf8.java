@@ -1,7 +1,7 @@
 package raftkv.cli.common.input;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.KvValue;
 
@@ -14,13 +14,9 @@ public final class Utf8 {
 
   /** Returns the text, or null if the bytes are not UTF-8. */
   public static @Nullable String text(byte[] bytes, int from, int toExclusive) {
-    String text = new String(bytes, from, toExclusive - from, StandardCharsets.UTF_8);
-    // Malformed bytes become U+FFFD, which the text may also have itself.
-    if (text.indexOf('\ufffd') < 0) {
-      return text;
-    }
-    byte[] again = text.getBytes(StandardCharsets.UTF_8);
-    return Arrays.equals(again, 0, again.length, bytes, from, toExclusive) ? text : null;
+    // Unlike the JDK's strict decoder, this needs no buffer of twice the size.
+    ByteString view = UnsafeByteOperations.unsafeWrap(bytes, from, toExclusive - from);
+    return view.isValidUtf8() ? view.toStringUtf8() : null;
   }
 
   /** Returns a text value if the bytes are UTF-8, else a value of bytes. */

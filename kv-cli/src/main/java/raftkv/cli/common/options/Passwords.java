@@ -114,16 +114,13 @@ final class Passwords {
       throw new UsageError(what + " is empty");
     }
     int length = line.length;
-    int mark = length < 2 ? 0 : (line[0] & 0xff) << 8 | (line[1] & 0xff);
-    if (mark == 0xfffe || mark == 0xfeff) {
-      throw new UsageError(what + " is UTF-16: save it as UTF-8");
-    }
     String text = Utf8.text(line, 0, length > 0 && line[length - 1] == '\r' ? length - 1 : length);
     if (text != null && text.startsWith(BYTE_ORDER_MARK)) {
       text = text.substring(1);
     }
     if (text == null || text.isEmpty()) {
-      throw new UsageError(what + (text == null ? " is not valid UTF-8" : " is empty"));
+      throw new UsageError(
+          what + (text == null ? " is UTF-16 or another encoding: use UTF-8" : " is empty"));
     }
     return text;
   }
