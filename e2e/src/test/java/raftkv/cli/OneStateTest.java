@@ -71,7 +71,7 @@ class OneStateTest {
     Call call = runWhile(() -> compactTo(rename()), command);
 
     assertThat(call.code()).isEqualTo(ExitCode.REFUSED);
-    assertThat(call.err()).contains("COMPACTED", "repeat the command");
+    assertThat(call.err()).contains("COMPACTED", "repeat the command", "KV_HEAP", "extract");
     assertThat(printed.toString(UTF_8).contains("{end}")).isFalse();
   }
 

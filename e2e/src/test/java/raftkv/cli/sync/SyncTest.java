@@ -177,9 +177,28 @@ class SyncTest {
     assertThat(stored()).isEqualTo(BEFORE);
 
     run("put app/held x --ttl 1h", "");
-    assertThat(call(check, variables(0)).code()).isEqualTo(ExitCode.NOT_MET);
     assertThat(call(check + " --keep", "held=x").code()).isEqualTo(ExitCode.NOT_MET);
     run(check + " --keep", "a=1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a\t1|app/b\t2, 0",
+    "a\t1|app/b\t2|\\{leased}app/gone, 0",
+    "a\t1|app/b\t2|\\{leased}app/held, 0",
+    "a\t1|\\{leased}app/b, 1",
+    "a\t1|app/b\t2|app/held\tx, 1",
+    "a\t1, 1"
+  })
+  void checkPassesExactlyIfSyncSucceedsWithoutAWrite(String lines, int code) {
+    run("put app/held x --ttl 1h", "");
+    String export = "\\{export}\n\\{prefix}app/\napp/" + lines.replace('|', '\n') + "\n\\{end}\n";
+
+    Call check = call("sync app/ --from - --check", export);
+    Call sync = call("sync app/ --from - --yes", export);
+
+    assertThat(check.code()).as(check.err()).isEqualTo(code);
+    assertThat(sync.code() == 0 && sync.out().contains("nothing to sync")).isEqualTo(code == 0);
   }
 
   @Test
@@ -219,7 +238,9 @@ class SyncTest {
     Call sync = RacingCli.inScript(cluster, SYNC, "a=1\nb=3", deleter);
 
     assertThat(sync.code()).isEqualTo(ExitCode.NOT_MET);
-    assertThat(sync.err()).contains("keys were written, but the prefix changed");
+    assertThat(sync.err())
+        .contains("keys were written, but the prefix changed")
+        .doesNotContain("--keep");
     run(RacingCli.undoOf(sync), "");
     assertThat(stored()).isEqualTo(Map.of("b", "2"));
   }
@@ -276,7 +297,10 @@ class SyncTest {
     AtomicInteger plans = new AtomicInteger();
     Runnable writer = () -> cluster.client().put("app/b", "v" + plans.incrementAndGet());
 
-    assertThat(RacingCli.inScript(cluster, SYNC, "a=5", writer).code()).isEqualTo(ExitCode.NOT_MET);
+    Call defeated = RacingCli.inScript(cluster, SYNC, "a=5", writer);
+
+    assertThat(defeated.code()).isEqualTo(ExitCode.NOT_MET);
+    assertThat(defeated.err()).contains("add --keep").doesNotContain("would overwrite");
     assertThat(stored()).isEqualTo(Map.of("a", "1", "b", "v" + SyncCommand.MAX_PLANS));
     assertThat(RacingCli.inScript(cluster, SYNC + " --keep", "a=5", writer).code()).isZero();
     assertThat(stored()).containsEntry("a", "5").containsKey("b");

@@ -60,7 +60,9 @@ public final class SyncCommand implements Subcommand {
       description = "Use several transactions if one is not enough. Readers may see a mixture.")
   private boolean nonAtomic;
 
-  @Option(names = "--check", description = "Write nothing, and exit with 1 if the prefix differs.")
+  @Option(
+      names = "--check",
+      description = "Write nothing, and exit with 1 if a sync would write or fail.")
   private boolean check;
 
   @Override
@@ -177,7 +179,7 @@ public final class SyncCommand implements Subcommand {
 
     private int endUnwritten(RevertPlan plan, PlanRun steps) {
       if (check) {
-        return plan.writes() + plan.count(RevertPlan.Action.SKIP) == 0
+        return plan.writes() == 0 && !plan.skipsPermanentKey()
             ? steps.end("the prefix equals the source", ExitCode.DONE)
             : steps.end("the prefix differs from the source", ExitCode.NOT_MET);
       }

@@ -254,10 +254,16 @@ public final class PlanRun {
       printer.hint(
           (printer.hasWritten() ? "keys were written, but " : "")
               + (verb == Verb.SYNC ? "the prefix" : keyCount(revert.conflicts()))
-              + (" changed during the " + verb.command + " and kept that change; ")
-              + ("repeating the " + verb.command + " would overwrite it"));
+              + (" changed during the " + verb.command + adviceAfterConflict(revert)));
     }
     return OptionalInt.of(revert.conflicts() == 0 ? ExitCode.DONE : ExitCode.NOT_MET);
+  }
+
+  /** Any write under the prefix fails its guard, even one that a sync would leave alone. */
+  private String adviceAfterConflict(Revert revert) {
+    return plan.rangeGuard() != null && revert.isAtomic() && !revert.isComplete()
+        ? "; if others write there all the time, add --keep, which deletes no keys"
+        : " and kept that change; repeating the " + verb.command + " would overwrite it";
   }
 
   static String keyCount(long count) {

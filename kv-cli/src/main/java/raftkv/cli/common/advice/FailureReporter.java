@@ -101,8 +101,9 @@ public final class FailureReporter {
     return ("the history starts at index "
             + failure.oldestIndex()
             + ", after the state being read;")
-        + " repeat the command, and drop any --at. If it fails again, write the output to a file, use a"
-        + " longer prefix, or keep more history with 'kv-cli limits'";
+        + " repeat the command, and drop any --at. If it fails again, write the output to a file, or use"
+        + " a longer prefix. 'kv-cli limits' can keep more history, but not in a full store: then"
+        + " raise KV_HEAP, or use 'kv-cli backup' and 'kv-server extract'";
   }
 
   static int codeOf(KvException failure) {
