@@ -81,6 +81,37 @@ class ExportFilesTest {
   }
 
   @Test
+  void dotFilesAreExportedSyncedBackAndRemoved() {
+    List<String> names = List.of(".htpasswd", ".gitignore", ".well-known/a", "tls/.b");
+    names.forEach(name -> cluster.client().put("web/" + name, name));
+    List<KvEntry> before = stored();
+
+    export(ExitCode.DONE);
+
+    names.forEach(name -> assertThat(folder.resolve(name)).hasContent(name));
+    assertThat(run(ExitCode.USAGE, "sync web/ --yes --from", folder).err()).contains("--dot-files");
+    run(ExitCode.DONE, "sync web/ --yes --dot-files keep --from", folder);
+    assertThat(stored()).isEqualTo(before);
+
+    run(ExitCode.DONE, "sync web/ --yes --dot-files skip --from", folder);
+    export(ExitCode.DONE);
+    assertThat(names)
+        .noneMatch(name -> Files.exists(folder.resolve(name), LinkOption.NOFOLLOW_LINKS));
+  }
+
+  @Test
+  void hiddenFileOfOthersStaysAndStopsAKeyWithItsName() throws IOException {
+    export(ExitCode.DONE);
+    Path foreign = Files.writeString(folder.resolve(".htpasswd"), "mine");
+    cluster.client().put("web/empty", "no more");
+    export(ExitCode.DONE);
+    cluster.client().put("web/.htpasswd", "theirs");
+
+    assertThat(export(ExitCode.USAGE).err()).contains(".htpasswd is not from an export");
+    assertThat(foreign).hasContent("mine");
+  }
+
+  @Test
   void keyWithATtlIsAFileAndKeepsItsTtl() {
     run(ExitCode.DONE, "put web/token secret --ttl 1h");
     List<KvEntry> before = stored();
@@ -140,12 +171,15 @@ class ExportFilesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "web/,          empty or starts with a dot",
-    "web/a/,        empty or starts with a dot",
-    "web//a,        empty or starts with a dot",
-    "web/.env,      empty or starts with a dot",
-    "web/a/../../b, empty or starts with a dot",
-    "web/..data,    empty or starts with a dot",
+    "web/,          a segment is empty",
+    "web/a/,        a segment is empty",
+    "web//a,        a segment is empty",
+    "web/./a,       a segment is empty",
+    "web/a/.,       a segment is empty",
+    "web/.git,      .git",
+    "web/a/.GIT/b,  .git",
+    "web/a/../../b, a segment is empty",
+    "web/..data,    a segment is empty",
     "web/a\\x00,    must be text",
     "web/a\\xff,    must be text",
     "web/tls,       both a file and a folder",

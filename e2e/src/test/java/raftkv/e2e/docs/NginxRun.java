@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -152,15 +153,26 @@ final class NginxRun extends ExamplesFixture {
     for (; !isOver; reads++) {
       Path file = directory.resolve("conf").resolve(FILES.get((int) (reads % FILES.size())));
       try {
-        assertThat(deployedFiles.contains(Files.readString(file))).as("%s is whole", file).isTrue();
-        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
-            .isEqualTo("rw-r-----");
+        checkWhole(file);
       } catch (IOException missing) {
         throw new UncheckedIOException(missing);
       }
       LockSupport.parkNanos(1_000_000);
     }
     return reads;
+  }
+
+  /** A file may be missing only if its state was replaced while its path was being resolved. */
+  private void checkWhole(Path file) throws IOException {
+    Path link = directory.resolve("conf/..data");
+    Path state = Files.readSymbolicLink(link);
+    try {
+      assertThat(deployedFiles.contains(Files.readString(file))).as("%s is whole", file).isTrue();
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+          .isEqualTo("rw-r-----");
+    } catch (NoSuchFileException missing) {
+      assertThat(Files.readSymbolicLink(link)).as("%s is missing", file).isNotEqualTo(state);
+    }
   }
 
   private List<KvEntry> stored() {

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.FileError;
 import raftkv.cli.common.UsageError;
@@ -32,6 +33,9 @@ import raftkv.os.OperatingSystem;
 /** Exports one state of a prefix as configuration that sync reads back: a file or a folder. */
 final class ConfigExport {
   private static final String USE_LOSSLESS = "export without --format or --to";
+
+  /** Some file systems ignore case, and git runs the commands that a .git folder names. */
+  private static final Pattern RESERVED_SEGMENT = Pattern.compile("(?i)/(\\.\\.|(\\.|\\.git)?/)");
 
   private final RootCommand root;
   private final String prefix;
@@ -109,10 +113,9 @@ final class ConfigExport {
 
   private void addFile(KvEntry entry) {
     String name = entry.key().substring(prefix.length());
-    String path = "/" + name + "/";
-    if (path.contains("//") || path.contains("/.")) {
+    if (RESERVED_SEGMENT.matcher("/" + name + "/").find()) {
       throw new UsageError(
-          "cannot export '" + entry.key() + "': a segment is empty or starts with a dot");
+          "cannot export '" + entry.key() + "': a segment is empty, . or .git, or starts with ..");
     }
     // Java reads a file name that is not UTF-8 with U+FFFD, so sync refuses that character.
     if (Keys.isBinary(name) || name.contains("\0") || name.contains("\ufffd")) {

@@ -29,15 +29,19 @@ import raftkv.os.OperatingSystem;
  * <pre>
  *   app.conf -&gt; ..data/app.conf     a link for each top-level name
  *   ..data -&gt; ..kv-ACCESS-RANDOM    the current state
- *   ..kv-ACCESS-RANDOM/             a state, which never changes; the previous one is kept too
+ *   ..kv-ACCESS-RANDOM/             a state, which never changes
  *   ..kv.lock                       marks the folder as ours, and is locked by its writer
  *
  *   step                            what a crash after it leaves
  *   write ..kv-new/, and rename it  the old state, and a folder that nothing refers to
  *   link the new names              the old state: those links dangle
  *   replace ..data                  the new state: the links of dropped names dangle
- *   delete those, and older states  the new state
+ *   delete those links              the new state, and the old one that nothing refers to
+ *   delete the old state            the new state
  * </pre>
+ *
+ * <p>The old state must go, and go last: Traefik and its like read every subfolder, hidden or not,
+ * and read again after each change at the top.
  *
  * <p>ACCESS is the mode, owner and group that the folder had, so a change to them causes a new
  * state. The files' own cannot tell, because the writer may not be permitted to set them.
@@ -122,14 +126,19 @@ final class SwappedFolder implements AutoCloseable {
       steps.add(() -> Files.move(draft, directory.resolve(DATA), StandardCopyOption.ATOMIC_MOVE));
       steps.add(() -> OperatingSystem.syncDirectory(directory));
     }
-    for (String name : names(directory)) {
-      boolean isOlderState = differs && name.startsWith(STATE) && !name.equals(old);
-      if (isOlderState || (isOurLink(name) && !wanted.contains(name))) {
+    List<String> names = names(directory);
+    for (String name : names) {
+      if (!isOurLink(name)) {
+        checkHarmless(name, wanted);
+      } else if (!wanted.contains(name)) {
         steps.add(() -> delete(name));
       }
     }
     // Where case does not count, a dropped name may have stood in for a new one.
     wanted.forEach(name -> steps.add(() -> link(name)));
+    names.stream()
+        .filter(name -> name.startsWith(STATE) && (differs || !name.equals(old)))
+        .forEach(name -> steps.add(() -> delete(name)));
     return steps;
   }
 
@@ -139,16 +148,17 @@ final class SwappedFolder implements AutoCloseable {
     return Files.isSymbolicLink(link) ? Files.readSymbolicLink(link).toString() : "";
   }
 
-  /** Refuses any other visible name, which would pass for a part of the state. */
   private boolean isOurLink(String name) throws IOException {
     Path link = directory.resolve(name);
-    if (name.startsWith(".")) {
-      return false;
+    return Files.isSymbolicLink(link) && Files.readSymbolicLink(link).equals(Path.of(DATA, name));
+  }
+
+  /** Refuses someone else's file if it would pass for a part of the state. */
+  private void checkHarmless(String name, Set<String> wanted) {
+    if (!name.startsWith(".") || wanted.contains(name)) {
+      throw new UsageError(
+          directory.resolve(name) + " is not from an export: move it away (nothing was changed)");
     }
-    if (Files.isSymbolicLink(link) && Files.readSymbolicLink(link).equals(Path.of(DATA, name))) {
-      return true;
-    }
-    throw new UsageError(link + " is not from an export: move it away (nothing was changed)");
   }
 
   private static boolean holds(Path state, Map<String, byte[]> files) throws IOException {

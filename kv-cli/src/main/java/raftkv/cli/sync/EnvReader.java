@@ -12,8 +12,8 @@ import raftkv.client.KvValue;
 
 /**
  * Reads a .env file as Docker Compose does, except that the result never depends on the
- * environment: {@code ${NAME}} must be set in an earlier line, and other expansions are refused. So
- * is {@code $$}, which is one $ to Compose, but two to the dotenv of Node and Python.
+ * environment: {@code ${NAME}} must be set in an earlier line or file, and other expansions are
+ * refused. So is {@code $$}, which is one $ to Compose, but two to the dotenv of Node and Python.
  *
  * <pre>
  * value    ends at                    escapes                     ${NAME}

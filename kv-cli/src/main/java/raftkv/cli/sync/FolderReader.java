@@ -8,6 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 import raftkv.cli.common.input.Input;
 import raftkv.cli.common.input.Utf8;
 
@@ -16,7 +19,19 @@ final class FolderReader {
   /** The files of a mounted ConfigMap are links through this one, which each update replaces. */
   private static final String CONFIG_MAP_LINK = "..data";
 
+  /** What git, macOS and editors leave in a folder. */
+  private static final Pattern OF_TOOLS =
+      Pattern.compile(
+          "(?s)\\.(git.*|DS_Store|_.*|editorconfig|idea|vscode|[#~].*|.*(~|\\.sw[a-p]|\\.kate-swp))");
+
+  /** What happens to the names that start with a dot. */
+  enum DotFiles {
+    KEEP,
+    SKIP
+  }
+
   private final Path root;
+  private final @Nullable DotFiles dotFiles;
   private final Source source;
 
   /** The real paths of the folders that are being read. */
@@ -24,16 +39,27 @@ final class FolderReader {
 
   private long nodes;
 
-  private FolderReader(Path root, Source source) {
+  private FolderReader(Path root, @Nullable DotFiles dotFiles, Source source) {
     this.root = root;
+    this.dotFiles = dotFiles;
     this.source = source;
   }
 
-  static void read(Path folder, Source source) throws IOException {
-    FolderReader reader = new FolderReader(folder.toRealPath(), source);
+  static void read(Path folder, @Nullable DotFiles dotFiles, Source source) throws IOException {
+    FolderReader reader = new FolderReader(folder.toRealPath(), dotFiles, source);
     Path version = reader.version();
-    reader.addFolder(reader.root, "");
-    if (!version.equals(reader.version())) {
+    try {
+      reader.addFolder(reader.root, "");
+    } catch (IOException | UsageError failure) {
+      // An update deletes the files of the previous version.
+      reader.checkVersion(version);
+      throw failure;
+    }
+    reader.checkVersion(version);
+  }
+
+  private void checkVersion(Path expected) throws IOException {
+    if (!expected.equals(version())) {
       throw source.mistake("it was updated while it was read: repeat the sync");
     }
   }
@@ -51,7 +77,7 @@ final class FolderReader {
       for (Path child : children) {
         source.checkNode(Source.NO_LINE, ancestors.size(), ++nodes);
         String name = child.getFileName().toString();
-        if (!name.startsWith(".")) {
+        if (isData(path, name)) {
           add(child, path + name);
         }
       }
@@ -59,6 +85,21 @@ final class FolderReader {
       throw new IOException(failed.getMessage(), failed);
     }
     ancestors.remove(folder);
+  }
+
+  /** A .htpasswd must not be lost, nor a developer's .env be deployed, so the user decides. */
+  private boolean isData(String path, String name) {
+    if (!name.startsWith(".")) {
+      return true;
+    }
+    if (name.startsWith("..") || name.equals(".git")) {
+      return false;
+    }
+    if (dotFiles == null && !OF_TOOLS.matcher(name).matches()) {
+      throw source.mistake(
+          "'" + path + name + "' starts with a dot: add --dot-files keep, or --dot-files skip");
+    }
+    return dotFiles == DotFiles.KEEP;
   }
 
   private void add(Path child, String key) throws IOException {

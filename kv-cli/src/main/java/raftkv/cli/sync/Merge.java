@@ -4,7 +4,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -21,8 +20,15 @@ import raftkv.cli.load.ConfigFormat;
  * not a map    not a map    the later one; a list is replaced whole
  * otherwise                 refused: "db:" without its children must not delete db/
  * </pre>
+ *
+ * <p>Files of names and values merge name by name: .env files as Compose does, and properties with
+ * the {@link PropertyOverrides} of Spring Boot.
  */
 final class Merge {
+  static final String FORMATS =
+      "only JSON and YAML files, or .env files, or properties files can be merged:"
+          + " convert it, or give one --from";
+
   /** What follows a list's first index. A list is replaced whole, whatever its elements are. */
   private static final Pattern IN_ELEMENT = Pattern.compile("(?s)(?<=[./]0|\\[0])[./\\[].*");
 
@@ -36,6 +42,9 @@ final class Merge {
   /** The same, by what Spring Boot takes them for. */
   private final Map<String, String> namesByProperty = new HashMap<>();
 
+  /** Of all files. JSON counts as YAML. */
+  private @Nullable ConfigFormat format;
+
   private @Nullable Tree merged;
   private long fileBytes;
   private long keys;
@@ -46,8 +55,31 @@ final class Merge {
     this.result = result;
   }
 
+  /** Called before each file is added. */
+  void checkFormat(ConfigFormat next, Source file) {
+    ConfigFormat kind =
+        switch (next) {
+          case JSON, YAML -> ConfigFormat.YAML;
+          case ENV, PROPERTIES -> next;
+          case EXPORT, CONSUL, ETCD -> null;
+        };
+    if (kind == null || (format != null && format != kind)) {
+      throw file.mistake(FORMATS);
+    }
+    format = kind;
+  }
+
+  /** Adds the next .env or properties file, which has its entries. */
+  void addKeys(int size, Source file) {
+    count(size, file);
+    if (format == ConfigFormat.PROPERTIES) {
+      new PropertyOverrides(file).replacedIn(result).forEach(result::remove);
+    }
+    result.setAll(file);
+  }
+
   /**
-   * Adds the next file, which must be valid by itself.
+   * Adds the next document, which must be valid by itself.
    *
    * @param file has no entries yet
    */
@@ -56,14 +88,18 @@ final class Merge {
       throw file.mistake("it is blank: check it, or write {} for a file without settings");
     }
     nodes += document.addTo(file);
+    result.checkNode(Source.NO_LINE, 0, nodes);
+    count(size, file);
+    checkSpelling(file);
+    merged = merged == null ? document : over(merged, new Tree.Member(1, "", document), "", file);
+  }
+
+  private void count(int size, Source file) {
     fileBytes += size;
     keys += file.size();
     bytes += file.bytes();
-    result.checkNode(Source.NO_LINE, 0, nodes);
     result.checkLimit(Source.NO_LINE, keys, ConfigFormat.MAX_KEYS, "keys");
     result.checkLimit(Source.NO_LINE, Math.max(fileBytes, bytes), ConfigFormat.MAX_BYTES, "bytes");
-    checkSpelling(file);
-    merged = merged == null ? document : over(merged, new Tree.Member(1, "", document), "", file);
   }
 
   /** Adds the merged keys to the result. */
@@ -120,12 +156,6 @@ final class Merge {
   }
 
   private static String property(String name) {
-    return FIRST_INDEX
-        .matcher(name)
-        .replaceFirst("")
-        .toLowerCase(Locale.ROOT)
-        .replace('.', '/')
-        .replace("-", "")
-        .replace("_", "");
+    return PropertyOverrides.relaxed(FIRST_INDEX.matcher(name).replaceFirst(""));
   }
 }

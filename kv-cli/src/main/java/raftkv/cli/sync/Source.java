@@ -39,6 +39,7 @@ final class Source {
   private final String prefix;
   private final LoadEntry.Limits limits;
   private final TreeMap<byte[], Value> entries = new TreeMap<>(Arrays::compareUnsigned);
+  private @Nullable Source whole;
   private long bytes;
 
   private record Value(KvValue value, long line, boolean isLeased) {}
@@ -47,6 +48,13 @@ final class Source {
     this.name = name;
     this.prefix = prefix;
     this.limits = limits;
+  }
+
+  /** Returns an empty source for one of the files that this one merges. */
+  Source part(String fileName) {
+    Source part = new Source(fileName, prefix, limits);
+    part.whole = this;
+    return part;
   }
 
   String name() {
@@ -79,9 +87,22 @@ final class Source {
     var _ = put(key, new Value(value, line, false));
   }
 
+  /** Adds the entries of a part, which replace those with their keys. */
+  void setAll(Source part) {
+    entries.putAll(part.entries);
+  }
+
+  void remove(String key) {
+    entries.remove(Keys.toBytes(key));
+  }
+
+  /** Returns the key's value here, or else in the files that were merged before this one. */
   @Nullable KvValue get(String key) {
     Value found = entries.get(Keys.toBytes(key));
-    return found == null ? null : found.value();
+    if (found != null) {
+      return found.value();
+    }
+    return whole == null ? null : whole.get(key);
   }
 
   private @Nullable Value put(String key, Value value) {

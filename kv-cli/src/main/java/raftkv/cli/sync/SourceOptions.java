@@ -21,8 +21,7 @@ final class SourceOptions {
       names = "--from",
       required = true,
       paramLabel = "SOURCE",
-      description =
-          "A file or a folder; - for stdin. Repeat it to merge JSON or YAML files: later ones win.")
+      description = "A file or a folder; - for stdin. Repeat it to merge files: later ones win.")
   private List<String> names = List.of();
 
   @Option(
@@ -36,6 +35,12 @@ final class SourceOptions {
       paramLabel = "OLD",
       description = "For consul, etcd and export: remove this prefix from each key.")
   private @Nullable String stripPrefix;
+
+  @Option(
+      names = "--dot-files",
+      paramLabel = "keep|skip",
+      description = "For a folder: whether files such as .htpasswd become keys.")
+  private FolderReader.@Nullable DotFiles dotFiles;
 
   /** The source that is stdin, or else the first. */
   String name() {
@@ -56,19 +61,22 @@ final class SourceOptions {
     if (Input.isStdin(name) && stdin instanceof Input.Paragraph) {
       throw new UsageError("in the shell, an empty line would cut off --from -: name a file");
     }
+    if (dotFiles != null && !isFolder(name)) {
+      throw new UsageError(title(name) + " is no folder: omit --dot-files");
+    }
     List<String> titles = names.stream().map(SourceOptions::title).toList();
     Source source = new Source(String.join(" + ", titles), prefix, limits);
     if (names.size() > 1) {
       Merge merge = new Merge(source);
       for (String each : names) {
-        addTo(merge, each, stdin, new Source(title(each), prefix, limits));
+        addTo(merge, each, stdin, source.part(title(each)));
       }
       merge.finish();
     } else if (isFolder(name)) {
       if (format != null || stripPrefix != null) {
         throw new UsageError(name + " is a folder: omit --format and --strip-prefix");
       }
-      FolderReader.read(Path.of(name), source);
+      FolderReader.read(Path.of(name), dotFiles, source);
     } else {
       read(text(name, stdin, source), source);
     }
@@ -94,12 +102,20 @@ final class SourceOptions {
   }
 
   private void addTo(Merge merge, String name, InputStream stdin, Source file) throws IOException {
-    SourceText text = isFolder(name) ? null : text(name, stdin, file);
-    ConfigFormat chosen = text == null ? null : formatOf(text, file);
-    if (text == null || (chosen != ConfigFormat.JSON && chosen != ConfigFormat.YAML)) {
-      throw file.mistake("only JSON and YAML files can be merged: convert it, or give one --from");
+    if (isFolder(name)) {
+      throw file.mistake(Merge.FORMATS);
     }
-    merge.add(text.isBlank() ? Tree.NULL : tree(chosen, text, file), text.size(), file);
+    SourceText text = text(name, stdin, file);
+    ConfigFormat chosen = formatOf(text, file);
+    merge.checkFormat(chosen, file);
+    if (chosen == ConfigFormat.JSON || chosen == ConfigFormat.YAML) {
+      merge.add(text.isBlank() ? Tree.NULL : tree(chosen, text, file), text.size(), file);
+    } else if (text.isBlank()) {
+      throw file.mistake("it is blank: check it, or write a comment in a file without settings");
+    } else {
+      read(text, file);
+      merge.addKeys(text.size(), file);
+    }
   }
 
   private void read(SourceText text, Source source) throws IOException {

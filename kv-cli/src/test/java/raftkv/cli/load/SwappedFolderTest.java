@@ -53,26 +53,31 @@ class SwappedFolderTest {
           replace(directory, next);
           assertThat(visible(directory)).isEqualTo(next);
           assertThat(children(directory)).as("no link dangles").allMatch(Files::exists);
+          assertThat(children(directory))
+              .filteredOn(child -> child.getFileName().toString().startsWith("..kv-"))
+              .as("states")
+              .hasSize(1);
         }
       }
-      assertThat(children(directory)).as("four links, ..data, two states, the lock").hasSize(8);
+      assertThat(children(directory)).as("four links, ..data, the state, the lock").hasSize(7);
     }
   }
 
   @Test
-  void keepsThePreviousStateAndHiddenFilesOfOthers() throws IOException {
+  void deletesThePreviousStateLastAndKeepsHiddenFilesOfOthers() throws IOException {
     Path directory = parent.resolve("conf");
-    replace(directory, Map.of("a", "0"));
-    Path oldest = directory.resolve("..data").toRealPath();
-    Path foreign = Files.createDirectory(directory.resolve("..2026_01_01"));
     replace(directory, OLD);
+    Path foreign = Files.createDirectory(directory.resolve("..2026_01_01"));
     Path previous = directory.resolve("..data").toRealPath();
 
-    replace(directory, NEW);
-    replace(directory, NEW);
+    try (SwappedFolder folder = SwappedFolder.open(directory)) {
+      for (SwappedFolder.Step step : folder.steps(bytes(NEW))) {
+        assertThat(visible(previous)).isEqualTo(OLD);
+        step.run();
+      }
+    }
 
-    assertThat(oldest).doesNotExist();
-    assertThat(visible(previous)).isEqualTo(OLD);
+    assertThat(previous).doesNotExist();
     assertThat(foreign).exists();
   }
 

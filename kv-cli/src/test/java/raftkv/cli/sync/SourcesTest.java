@@ -13,11 +13,14 @@ import java.io.InputStream;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,7 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
+import raftkv.cli.common.UsageError;
 import raftkv.cli.load.ConfigFormat;
 import raftkv.cli.load.LoadEntry;
 import raftkv.cli.undo.RevertPlan;
@@ -170,6 +175,19 @@ class SourcesTest {
   }
 
   @ParameterizedTest
+  @ValueSource(ints = {0, 1, 8_189, 8_190, 8_191, 20_000})
+  void firstUndecodableLineIsNamed(int emptyLines) throws IOException {
+    for (Charset charset : List.of(UTF_8, UTF_16BE)) {
+      Path file = directory.resolve(".env");
+      Files.writeString(file, "\ufeff#\ufffd\n" + "\n".repeat(emptyLines), charset);
+      Files.write(file, new byte[] {(byte) 0xdc, '\n', '\n', '\n'}, StandardOpenOption.APPEND);
+
+      assertThatThrownBy(() -> read(file))
+          .hasMessageContainingAll("line " + (emptyLines + 2) + " of", "not UTF-8 text");
+    }
+  }
+
+  @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
@@ -240,8 +258,57 @@ class SourcesTest {
     assertThatThrownBy(() -> merge(base, override)).hasMessageContainingAll("1.yaml", cause);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "env|A=1;B=2|B=3;C=${A}${B}|{A=1, B=3, C=13}",
+        "env|A=1;B=${A}|A=2|{A=2, B=1}",
+        "env|a_b=1;l[0]=1;l[1]=2|A_B=2;l[0]=3|{A_B=2, a_b=1, l[0]=3, l[1]=2}",
+        "env|A=1|# none|{A=1}",
+        "properties|a=1;b=2|b=;c=3|{a=1, b=, c=3}",
+        "properties|a=1\\|b=2|{a=1, b=2}",
+        "properties|l[0]=a;l[1]=b;ll[0]=c;l.size=2|l[0]=x|{l.size=2, l[0]=x, ll[0]=c}",
+        "properties|l[0].a=1;l[0].b=2;l[10].a=3|l[0].a=4|{l[0].a=4}",
+        "properties|l[0]=a;l[1]=b;m=a,b|l=x,y;m[0]=z|{l=x,y, m[0]=z}",
+        "properties|m[404]=a;m[k]=b|m[500]=c;m[j]=d|{m[404]=a, m[500]=c, m[j]=d, m[k]=b}",
+        "properties|m[4][0]=a;m[4][1]=b;m[5][0]=c|m[4][0]=d|{m[4][0]=d, m[5][0]=c}",
+        "properties|s.0=a;s.1=b|s.1=c|{s.0=a, s.1=c}",
+        "properties|s.0=a;s.1=b;e.404=c|s.0=d;s.1=e;e=f|{e=f, e.404=c, s.0=d, s.1=e}"
+      })
+  void laterLinesOverrideEarlierOnes(String format, String base, String override, String entries)
+      throws IOException {
+    for (String end : List.of("\n", "\r\n")) {
+      assertThat(mergeAs(format, base.replace(";", end), "\ufeff" + override.replace(";", end)))
+          .hasToString(entries);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '~',
+      value = {
+        "properties|db.max-size=1|db.maxSize=2|'db.maxSize' would not override 'db.max-size'",
+        "properties|m[k]=1|m.k=2|would not override 'm[k]'",
+        "properties|my-l[0]=a;my-l[1]=b|myL[0]=c|'myL[0]' would not override",
+        "properties|l[0]=a;l[1]=b|l[1]=c|a part of the list 'l'",
+        "properties|l.0=a;l.1=b|l.0=c|would not override 'l.1'",
+        "properties|l[0]=a;l[1]=b|l.0=c|would not override",
+        "properties|l.0=a|l=c|would not override",
+        "properties|a=1|b=2;spring.config.activate.on-profile=prod|line 2 of",
+        "properties|a=1|;|blank",
+        "env|A=1|;|blank",
+        "env|A=1|;B=${C}|line 2 of"
+      })
+  void linesThatCannotOverrideAreRefused(
+      String format, String base, String override, String cause) {
+    assertThatThrownBy(() -> mergeAs(format, base.replace(';', '\n'), override.replace(';', '\n')))
+        .hasMessageContainingAll("1." + format, cause);
+  }
+
   @Test
-  void onlyJsonAndYamlAreMerged() throws IOException {
+  void onlyFilesOfOneKindAreMerged() throws IOException {
     Path yaml = Files.writeString(directory.resolve("a.yaml"), "{a: 1, b: 1, c: 1}");
     Path json = Files.writeString(directory.resolve("a.json"), "{\"b\": 2, \"c\": 2}");
     Path last = Files.writeString(directory.resolve("b.yaml"), "c: 3");
@@ -251,6 +318,8 @@ class SourcesTest {
     for (Path other : List.of(env, directory)) {
       assertThatThrownBy(() -> read("", List.of(yaml, other))).hasMessageContaining("only JSON");
     }
+    Path properties = Files.writeString(directory.resolve("a.properties"), "a=2");
+    assertThatThrownBy(() -> read("", List.of(env, properties))).hasMessageContaining("only JSON");
   }
 
   @Test
@@ -259,6 +328,17 @@ class SourcesTest {
     String keys = "a: [\n" + "1,\n".repeat(ConfigFormat.MAX_KEYS / 2) + "]";
     assertThat(merge(keys, keys)).hasSize(ConfigFormat.MAX_KEYS / 2);
     assertThatThrownBy(() -> merge(keys, keys, "b: 1")).hasMessageContaining("100000 keys");
+    String lines =
+        IntStream.range(0, ConfigFormat.MAX_KEYS / 2)
+            .mapToObj(i -> "a[" + i + "]=1\n")
+            .collect(Collectors.joining());
+    assertThat(mergeAs("properties", lines, lines)).hasSize(ConfigFormat.MAX_KEYS / 2);
+    assertThatThrownBy(() -> mergeAs("env", lines, lines, "b=1"))
+        .hasMessageContaining("100000 keys");
+    String deepest = "a" + "[0]".repeat(Source.MAX_DEPTH);
+    assertThat(mergeAs("properties", "a=1", deepest + "=1")).containsOnlyKeys(deepest);
+    assertThatThrownBy(() -> mergeAs("properties", "a=1", deepest + "[0]=1"))
+        .hasMessageContaining("64 levels");
     String nodes = "a: [\n" + "{},\n".repeat(Source.MAX_NODES / 2) + "]";
     assertThatThrownBy(() -> merge(nodes, nodes)).hasMessageContaining("200000 values");
     Path half = directory.resolve("a.json");
@@ -326,6 +406,81 @@ class SourcesTest {
     assertThat(read(directory)).isEqualTo(Map.of("db/host", "a\r\n"));
   }
 
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void folderThatIsUpdatedMeanwhileIsReadWholeOrNamedAsUpdated() throws Exception {
+    swapTo(0);
+    Files.createSymbolicLink(directory.resolve("a"), Path.of("..data/a"));
+    Files.createSymbolicLink(directory.resolve("b"), Path.of("..data/b"));
+    FutureTask<Void> updates =
+        new FutureTask<>(() -> {
+          for (int version = 1; version <= 1_000; version++) {
+            swapTo(version);
+            for (String name : List.of("a", "b", "")) {
+              Files.delete(directory.resolve(".." + (version - 1)).resolve(name));
+            }
+          }
+          return null;
+        });
+    new Thread(updates).start();
+
+    try {
+      while (!updates.isDone()) {
+        try {
+          Map<String, String> files = read(directory);
+          assertThat(files).hasSize(2).containsEntry("a", files.get("b"));
+        } catch (UsageError updated) {
+          assertThat(updated).hasMessageContaining("updated while it was read");
+        }
+      }
+    } finally {
+      updates.get();
+    }
+  }
+
+  private void swapTo(int version) throws IOException {
+    Path state = Files.createDirectory(directory.resolve(".." + version));
+    Files.writeString(state.resolve("a"), "v" + version);
+    Files.writeString(state.resolve("b"), "v" + version);
+    Path link = Files.createSymbolicLink(directory.resolve("..new"), state.getFileName());
+    Files.move(link, directory.resolve("..data"), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    ".htpasswd,            refused, true",
+    "www/.well-known/a,    refused, true",
+    ".env,                 refused, true",
+    ".gitignore,           skipped, true",
+    ".github/a,            skipped, true",
+    "www/.DS_Store,        skipped, true",
+    ".editorconfig,        skipped, true",
+    ".a.conf.swp,          skipped, true",
+    ".#a.conf,             skipped, true",
+    ".idea/a,              skipped, true",
+    ".git/config,          skipped, false",
+    "www/.git,             skipped, false",
+    "..2027/a,             skipped, false"
+  })
+  void dotFileIsNeverLostSilently(String name, String byDefault, boolean canBeKept)
+      throws IOException {
+    Files.writeString(directory.resolve("a"), "1");
+    Files.createDirectories(directory.resolve(name).getParent());
+    Files.writeString(directory.resolve(name), "2");
+
+    if (byDefault.equals("refused")) {
+      assertThatThrownBy(() -> read(directory))
+          .hasMessageContainingAll(name.replace("/a", ""), "--dot-files keep", "--dot-files skip");
+    } else {
+      assertThat(read(directory)).containsOnlyKeys("a");
+    }
+    assertThat(read("", List.of(directory), "--dot-files=SKIP")).containsOnlyKeys("a");
+    assertThat(read("", List.of(directory), "--dot-files=KEEP"))
+        .containsOnlyKeys(canBeKept ? List.of("a", name) : List.of("a"));
+    assertThatThrownBy(() -> read("", List.of(directory.resolve("a")), "--dot-files=KEEP"))
+        .hasMessageContaining("no folder");
+  }
+
   @ParameterizedTest
   @DisabledOnOs(OS.WINDOWS)
   @CsvSource({"..,leaves", ".,loops", "link,loops", "missing,dangles"})
@@ -341,9 +496,13 @@ class SourcesTest {
   }
 
   private Map<String, String> merge(String... documents) throws IOException {
+    return mergeAs("yaml", documents);
+  }
+
+  private Map<String, String> mergeAs(String format, String... documents) throws IOException {
     List<Path> files = new ArrayList<>();
     for (String document : documents) {
-      files.add(Files.writeString(directory.resolve(files.size() + ".yaml"), document));
+      files.add(Files.writeString(directory.resolve(files.size() + "." + format), document));
     }
     return read("", files);
   }
@@ -352,9 +511,11 @@ class SourcesTest {
     return read("", List.of(path));
   }
 
-  private static Map<String, String> read(String prefix, List<Path> paths) throws IOException {
+  private static Map<String, String> read(String prefix, List<Path> paths, String... options)
+      throws IOException {
     String[] arguments =
-        paths.stream().flatMap(path -> Stream.of("--from", path.toString())).toArray(String[]::new);
+        Stream.concat(paths.stream().map(path -> "--from=" + path), Stream.of(options))
+            .toArray(String[]::new);
     RevertPlan.State state =
         CommandLine.populateCommand(new SourceOptions(), arguments)
             .read(InputStream.nullInputStream(), prefix, LoadEntry.Limits.LARGEST)
