@@ -57,13 +57,9 @@ final class Merge {
 
   /** Called before each file is added. */
   void checkFormat(ConfigFormat next, Source file) {
-    ConfigFormat kind =
-        switch (next) {
-          case JSON, YAML -> ConfigFormat.YAML;
-          case ENV, PROPERTIES -> next;
-          case EXPORT, CONSUL, ETCD -> null;
-        };
-    if (kind == null || (format != null && format != kind)) {
+    ConfigFormat kind = next == ConfigFormat.JSON ? ConfigFormat.YAML : next;
+    if (!Set.of(ConfigFormat.YAML, ConfigFormat.ENV, ConfigFormat.PROPERTIES).contains(kind)
+        || (format != null && format != kind)) {
       throw file.mistake(FORMATS);
     }
     format = kind;

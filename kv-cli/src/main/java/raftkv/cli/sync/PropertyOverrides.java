@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import raftkv.cli.common.UsageError;
 
 /**
  * What a properties file overrides in earlier ones. Spring Boot takes a list from one file only,
@@ -48,13 +47,9 @@ final class PropertyOverrides {
       return FIRST.contains(index);
     }
 
-    boolean isBracketed() {
-      return index.startsWith("[");
-    }
-
     /** Whether it may as well be a map's key. */
     boolean isDotted() {
-      return !index.isEmpty() && !isBracketed();
+      return !index.isEmpty() && !index.startsWith("[");
     }
   }
 
@@ -68,7 +63,7 @@ final class PropertyOverrides {
     for (Name name : namesOf(key, later)) {
       if (name.index.isEmpty() || name.isFirst()) {
         replacing.put(relaxed(name.text), name);
-      } else if (name.isBracketed()) {
+      } else if (!name.isDotted()) {
         continued.add(relaxed(name.text));
       }
     }
@@ -89,18 +84,14 @@ final class PropertyOverrides {
         }
       } else if (!keys.contains(key) && (!old.isDotted() || old.isFirst() || name.isFirst())) {
         if (!name.text.equals(old.text) || name.isDotted() || old.isDotted()) {
-          throw ambiguous(name, key);
+          throw later.mistake(
+              ("'" + name.text + name.index + "' would not override '" + key + "' of an earlier")
+                  + " file: spell them alike, and write a list as a[0], or set all its keys again");
         }
         return true;
       }
     }
     return false;
-  }
-
-  private UsageError ambiguous(Name name, String key) {
-    return later.mistake(
-        ("'" + name.text + name.index + "' would not override '" + key + "' of an earlier file: ")
-            + "spell them alike, and write a list as a[0], or set all of its keys again");
   }
 
   /** Returns the lists around a key from the outermost, and then the key. */

@@ -2,7 +2,9 @@ package raftkv.service.auth;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal.Fate;
 import raftkv.raft.Bytes;
@@ -50,6 +52,8 @@ public final class AuditedWrite {
       List<Match> then,
       List<Match> otherwise) {}
 
+  private static final Comparator<Match> BY_KIND = Comparator.comparing(Match::kind);
+
   private final Match request;
   private final AuditLog log;
   private final Credentials caller;
@@ -71,8 +75,8 @@ public final class AuditedWrite {
     Match match = null;
     if (command instanceof Txn txn) {
       match = match(0, txn.branches(), prefixes, machine);
-    } else if (command instanceof KvCommand.OfKey single) {
-      match = isAudited(single.key(), prefixes) ? match(0, single.key(), Kind.LASTING) : null;
+    } else if (command instanceof KvCommand.OfKey single && isAudited(single.key(), prefixes)) {
+      match = match(0, KeyRange.only(single.key()), prefixes);
     }
     return match == null ? null : new AuditedWrite(match, log, caller);
   }
@@ -109,10 +113,6 @@ public final class AuditedWrite {
     return same == prefix.length;
   }
 
-  private static Match match(int position, Bytes key, Kind kind) {
-    return leaf(position, KeyRange.only(key).from(), kind, true);
-  }
-
   private static @Nullable Match match(int position, KeyRange range, List<KeyRange> prefixes) {
     byte[] entry = null;
     for (KeyRange prefix : prefixes) {
@@ -134,16 +134,11 @@ public final class AuditedWrite {
       int position, TxnBranches txn, List<KeyRange> prefixes, KvStateMachine machine) {
     List<Match> then = matches(txn.then(), prefixes, machine);
     List<Match> otherwise = matches(txn.otherwise(), prefixes, machine);
-    Match first = foremost(foremost(null, then), otherwise);
-    return first == null ? null : new Match(position, first.key, first.kind, true, then, otherwise);
-  }
-
-  private static @Nullable Match foremost(@Nullable Match earlier, List<Match> matches) {
-    Match first = earlier;
-    for (int i = 0; i < matches.size(); i++) {
-      first = first == null || matches.get(i).kind.outranks(first.kind) ? matches.get(i) : first;
+    if (then.isEmpty() && otherwise.isEmpty()) {
+      return null;
     }
-    return first;
+    Match first = Stream.concat(then.stream(), otherwise.stream()).min(BY_KIND).orElseThrow();
+    return new Match(position, first.key, first.kind, true, then, otherwise);
   }
 
   private static Match leaf(int position, byte[] key, Kind kind, boolean isInside) {
@@ -160,7 +155,7 @@ public final class AuditedWrite {
       } else if (steps.get(i) instanceof TxnStep.Remove remove) {
         match = match(i, remove.range(), prefixes);
       } else if (steps.get(i) instanceof TxnStep.Store store && isAudited(store.key(), prefixes)) {
-        match = match(i, store.key(), kindOf(store, machine));
+        match = leaf(i, KeyRange.only(store.key()).from(), kindOf(store, machine), true);
       }
       if (match != null) {
         matches = matches.isEmpty() ? new ArrayList<>() : matches;
@@ -215,7 +210,7 @@ public final class AuditedWrite {
       done = stored.lease() == KvEntry.NO_LEASE ? Kind.LASTING : done;
     }
     if (changed > 0) {
-      if (firstKey == null || done.outranks(kind)) {
+      if (firstKey == null || done.compareTo(kind) < 0) {
         firstKey = match.key;
         kind = done;
       }

@@ -65,10 +65,6 @@ final class WriteEvents {
       this.bytesPerWindow = bytesPerWindow;
       this.summaryNanos = summaryNanos;
     }
-
-    boolean outranks(Kind other) {
-      return compareTo(other) < 0;
-    }
   }
 
   private record Connection(Subject caller, int port) {}
