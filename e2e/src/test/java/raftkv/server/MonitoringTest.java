@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Callable;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import raftkv.e2e.cluster.Waiting;
 import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.BackupStatusFile;
 import raftkv.monitoring.health.Problem;
@@ -65,6 +67,27 @@ class MonitoringTest {
               "grpc_server_handled_total{grpc_service=\"kv.v1.KvService\",grpc_method=\"Put\","
                   + "grpc_type=\"unary\",grpc_code=\"OK\"} 1")
           .noneMatch(line -> line.equals("raftkv_disk_force_seconds_count 0"));
+    }
+  }
+
+  @Tag("long")
+  @Test
+  void theHistorysAgeSurvivesARestart() {
+    try (KvCluster cluster =
+        Internals.clusterIn(directory, 1).options("--http-port", "" + port).start()) {
+      cluster.client().put("a", "b");
+      Callable<Long> ageMillis =
+          () -> cluster.client().cluster().limits().join().getUsage().getHistoryAgeMs();
+      Waiting.eventually("an old history").until(ageMillis, age -> age > 6_000);
+
+      cluster.restart(1);
+
+      // The first time mark can be later than the first change.
+      String atLeastThree = "([3-9]|\\d\\d)";
+      assertThat(monitoring.page("/")).containsPattern("History age\\D*" + atLeastThree + " s");
+      assertThat(monitoring.page("/metrics")).containsPattern("history_age_seconds " + atLeastThree);
+      assertThat(cluster.client().cluster().limits().join().getUsage().getHistoryAgeMs())
+          .isGreaterThan(3_000);
     }
   }
 

@@ -9,10 +9,13 @@ import java.util.function.LongSupplier;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.ports.EventLoop;
 import raftkv.raft.ClusterId;
+import raftkv.state.KvStateMachine;
+import raftkv.state.store.History;
 
 /**
  * Relates log indexes to wall-clock time, which log entries do not carry. Each second, a node that
@@ -43,6 +46,11 @@ public final class TimeMarks {
 
   /** Saves the last mark of the current idle period; null if there is nothing to save. */
   private @Nullable Runnable saveIdleEnd;
+
+  /** The last result of {@link #millisSince}, because every status request asks for it. */
+  private @Nullable Mark found;
+
+  private long foundFor;
 
   /** At this time, in Unix milliseconds, the node was caught up and had applied this index. */
   public record Mark(long index, long millis) {}
@@ -118,6 +126,7 @@ public final class TimeMarks {
     if (Math.abs(step) > MAX_CLOCK_STEP_MILLIS) {
       LOG.info("the system clock jumped by {} ms: discarding this node's time marks", step);
       marks.clear();
+      found = null;
       saveIdleEnd = null;
       store.clear();
     }
@@ -166,6 +175,25 @@ public final class TimeMarks {
   /** The marks from one index up to another, which is excluded; oldest first. */
   public List<Mark> between(long fromIndex, long toIndex) {
     return marks.stream().filter(mark -> mark.index >= fromIndex && mark.index < toIndex).toList();
+  }
+
+  /**
+   * A lower bound for the age of the history. The node's own figure starts at its last restart, so
+   * this also consults the marks.
+   */
+  public long historyAgeNanos(KvStateMachine machine, NodeStatus.StoreStatus store) {
+    History.View history = machine.history();
+    long ageMillis = history == null ? 0 : millisSince(history.oldest);
+    return Math.max(store.historyAgeNanos(), TimeUnit.MILLISECONDS.toNanos(ageMillis));
+  }
+
+  /** The time since the first mark at or above an index; 0 if there is none. */
+  long millisSince(long index) {
+    if (found == null || foundFor != index) {
+      found = marks.stream().filter(mark -> mark.index >= index).findFirst().orElse(null);
+      foundFor = index;
+    }
+    return found == null ? 0 : wallMillis.getAsLong() - found.millis;
   }
 
   private Page page(long fromIndex, @Nullable Mark present) {

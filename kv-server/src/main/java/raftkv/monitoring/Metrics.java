@@ -164,10 +164,8 @@ public record Metrics(
     text.gauge("raftkv_store_full", "1 if the data exceeds the memory limit or the quota.")
         .value(store.isFull());
     text.gauge("raftkv_history_bytes", "Size of the history.").value(facts.historyBytes());
-    text.gauge(
-            "raftkv_history_age_seconds",
-            "Age of the oldest change in the history, at most the node's uptime.")
-        .value(TimeUnit.NANOSECONDS.toSeconds(store.historyAgeNanos()));
+    text.gauge("raftkv_history_age_seconds", "How far back the history reaches, at least.")
+        .value(TimeUnit.NANOSECONDS.toSeconds(facts.historyAgeNanos()));
     text.gauge(
             "raftkv_history_retention_seconds",
             "How long the history is configured to keep changes.")

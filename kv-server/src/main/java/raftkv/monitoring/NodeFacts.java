@@ -13,6 +13,7 @@ import raftkv.state.model.OnlineLimits;
  * @param dataBytes the size of keys, values and sessions in memory
  * @param liveBytes the size of keys and values, in memory and on disk
  * @param historyBytes the size of the kept changes
+ * @param historyAgeNanos how far back they reach, at least
  * @param clients the number of connected clients
  * @param certificateEndMillis when its certificate ends; 0 without TLS
  * @param expiringClients how many clients' certificates expire soon
@@ -27,6 +28,7 @@ record NodeFacts(
     long dataBytes,
     long liveBytes,
     long historyBytes,
+    long historyAgeNanos,
     WriteCounts.Totals writes,
     OnlineLimits limits,
     int watches,

@@ -2,6 +2,7 @@ package raftkv.monitoring;
 
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import raftkv.api.TimeMarks;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.Requests;
 import raftkv.ports.ConnectionLimit;
@@ -17,6 +18,7 @@ import raftkv.state.KvStateMachine;
 public record NodeSource(
     Requests requests,
     KvStateMachine machine,
+    TimeMarks timeMarks,
     ConnectionLimit connections,
     IntSupplier watches,
     LongSupplier certificateEndMillis,
@@ -33,6 +35,7 @@ public record NodeSource(
         machine.dataBytes(),
         machine.liveBytes(),
         machine.historyBytes(),
+        timeMarks.historyAgeNanos(machine, status.store()),
         machine.writes(),
         machine.onlineLimits(),
         watches.getAsInt(),

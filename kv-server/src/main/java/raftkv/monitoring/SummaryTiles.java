@@ -37,7 +37,7 @@ final class SummaryTiles {
     long retentionMillis = facts.limit(Limit.HISTORY_MILLIS);
     tile(
         "History age",
-        Ages.format(Duration.ofNanos(status.store().historyAgeNanos())),
+        Ages.format(Duration.ofNanos(facts.historyAgeNanos())),
         retentionMillis == 0 ? "" : "retention " + Ages.format(Duration.ofMillis(retentionMillis)));
     addBackup();
     addCertificate(facts.certificateEndMillis() > 0);
@@ -50,7 +50,8 @@ final class SummaryTiles {
     if (spare != null) {
       value = spare == 0 ? "None" : spare + (spare == 1 ? " voter" : " voters");
     }
-    tile("Fault tolerance", value, "quorum is " + (voters / 2 + 1) + " of " + voters);
+    String quorum = "quorum is " + (voters / 2 + 1) + " of " + voters;
+    tile("Fault tolerance", value, voters == 0 ? "no voters known yet" : quorum);
   }
 
   private void addLeader(long term) {

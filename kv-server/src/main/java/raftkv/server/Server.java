@@ -225,6 +225,7 @@ public final class Server {
         new NodeSource(
             node.requests(),
             host.machine,
+            timeMarks,
             host.netty.connections(),
             host.api()::watchCount,
             host.netty::certificateEndMillis,

@@ -113,6 +113,19 @@ class TimeMarksTest {
   }
 
   @Test
+  void anIndexIsAsOldAsItsFirstMarkUntilTheClockIsSet() {
+    saved.addAll(List.of(new Mark(3, 40_000), new Mark(5, 70_000)));
+    start(7);
+    assertThat(LongStream.of(8, 6, 5, 4, 3, 1).map(marks::millisSince))
+        .containsExactly(0L, 0L, 30_000L, 30_000L, 60_000L, 60_000L);
+
+    millis += 60_000;
+    pass(1, Outcome.of(8L));
+
+    assertThat(marks.millisSince(1)).isZero();
+  }
+
+  @Test
   void aSmallStepBackOnlyDelaysTheNextMark() {
     start(7);
     millis -= 1_500;

@@ -147,6 +147,7 @@ class MetricsReferenceTest {
             0,
             0,
             0,
+            0,
             writes,
             OnlineLimits.DEFAULTS,
             0,

@@ -100,7 +100,7 @@ final class StatusFixture {
   NodeFacts facts() {
     WriteCounts.Totals writes = new WriteCounts.Totals(0, 0, 0);
     return new NodeFacts(
-        status(), 1, 0, 0, 0, 100, 5_000, 0, writes, OnlineLimits.DEFAULTS, 0, 0, 0, 0, 0, 0);
+        status(), 1, 0, 0, 0, 100, 5_000, 0, 0, writes, OnlineLimits.DEFAULTS, 0, 0, 0, 0, 0, 0);
   }
 
   static Metrics metrics(long freeDiskBytes) {

@@ -125,6 +125,15 @@ class StatusPageTest {
   }
 
   @Test
+  void aJoiningNodeStatesNoQuorum() {
+    node.leader = null;
+
+    assertThat(text(render(health(HealthState.UNKNOWN, List.of()))))
+        .contains("no voters known yet")
+        .doesNotContain("quorum is");
+  }
+
+  @Test
   void aStartingNodeShowsItsStateAndKeepsReloadingUnlessPaused() {
     assertThat(page.render(ClusterHealth.STARTING, null, false))
         .contains("data-state=\"unknown\"", "This node is starting", "fsync latency")

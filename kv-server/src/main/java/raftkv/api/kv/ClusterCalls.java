@@ -234,7 +234,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     return GetLimitsResponse.newBuilder()
         .setHeader(data.header())
         .setLimits(LimitMessages.adjustable(machine))
-        .setUsage(LimitMessages.usage(machine, status.store()))
+        .setUsage(LimitMessages.usage(machine, status.store(), timeMarks))
         .build();
   }
 

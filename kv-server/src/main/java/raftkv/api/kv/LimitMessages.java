@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import raftkv.api.InvalidRequest;
+import raftkv.api.TimeMarks;
 import raftkv.node.contract.NodeStatus;
 import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.Limits;
@@ -50,7 +51,7 @@ final class LimitMessages {
     return AdjustableLimits.getDescriptor().findFieldByName(limit.field());
   }
 
-  static Usage usage(KvStateMachine machine, NodeStatus.StoreStatus store) {
+  static Usage usage(KvStateMachine machine, NodeStatus.StoreStatus store, TimeMarks marks) {
     History.View history = machine.history();
     return Usage.newBuilder()
         .setDataBytes(machine.liveBytes())
@@ -60,7 +61,7 @@ final class LimitMessages {
         .setMaxLeases(store.maxLeases())
         .setHistoryBytes(machine.historyBytes())
         .setHistoryHeapBytes(machine.historyHeapBytes())
-        .setHistoryAgeMs(TimeUnit.NANOSECONDS.toMillis(store.historyAgeNanos()))
+        .setHistoryAgeMs(TimeUnit.NANOSECONDS.toMillis(marks.historyAgeNanos(machine, store)))
         .setOldestIndex(history == null ? 0 : history.oldest)
         .putAllMemberHeapBytes(machine.onlineLimits().heaps())
         .build();

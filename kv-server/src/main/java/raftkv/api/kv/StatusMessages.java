@@ -70,7 +70,7 @@ record StatusMessages(ApiServer.Node node) {
         .setLevelHeldBack(status.levelHeldBack())
         .setDataQuotaBytes(machine.onlineLimits().values().getOrDefault(Limit.DATA_BYTES, 0L))
         .setValueFileBytes(status.values().fileBytes())
-        .setUsage(LimitMessages.usage(machine, status.store()))
+        .setUsage(LimitMessages.usage(machine, status.store(), node.timeMarks()))
         .setLimits(LimitMessages.limits(machine.limits()));
   }
 
