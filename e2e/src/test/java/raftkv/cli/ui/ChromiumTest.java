@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -16,8 +17,12 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import raftkv.cli.CallFixture;
 import raftkv.cli.common.cluster.Futures;
+import raftkv.client.ClientConfig;
+import raftkv.client.FateResult.Fate;
 import raftkv.client.KeyRange;
 import raftkv.client.Keys;
 import raftkv.client.KvClient;
@@ -27,8 +32,8 @@ import raftkv.client.Lifetime;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.WriteOptions;
-import raftkv.client.fake.FakeCluster;
-import raftkv.client.fake.Treatment;
+import raftkv.e2e.cluster.Link;
+import raftkv.e2e.cluster.Waiting;
 import raftkv.testing.KvCluster;
 
 /** The key browser in a real browser, which applies its own rules to forms, markup and scripts. */
@@ -387,7 +392,10 @@ class ChromiumTest extends SharedBrowser {
   void goOpensTheHistoryOfADeletedKeyOrFolder() {
     client.put("gone/db", "precious");
     client.delete("gone/db");
-    for (String name : List.of("gone/db", "gone/")) {
+    client.put("g/db2", "similar");
+    client.put("g/db", "precious");
+    client.delete("g/db");
+    for (String name : List.of("gone/db", "gone/", "g/db")) {
       open("locks");
       tab.type("[name=to]", name);
 
@@ -426,27 +434,92 @@ class ChromiumTest extends SharedBrowser {
     }
   }
 
-  @Test
-  void anUnknownOutcomeHasAnUndoAndNoCount() throws IOException {
-    try (FakeCluster fake = new FakeCluster();
-        KvClient scripted = KvClient.connect(fake.config());
-        Visitor other = new Visitor(scripted)) {
-      scripted.put("app/a", "precious");
-      tab.open(other.post("plan", "prefix=app/&delete=all").finished().address.toString());
-      fake.node(1).next(Treatment.applyAndForget());
+  @ParameterizedTest
+  @EnumSource(names = {"APPLIED", "NOT_APPLIED", "EXPIRED"})
+  void afterAnUnknownOutcomeUndoTakesBackOnlyWhatWasWritten(Fate fate) throws IOException {
+    boolean isApplied = fate != Fate.NOT_APPLIED;
+    String folder = "unknown-" + fate + "/";
+    putAll(folder, 0, 2, "precious");
+    AtomicBoolean isArmed = new AtomicBoolean();
+    try (Link link = new Link(CLUSTER.cluster().port(1))) {
+      Runnable fault = isApplied ? link::loseResponses : link::loseRequests;
+      ClientConfig config =
+          ClientConfig.of(List.of("127.0.0.1:" + link.port()))
+              .withTimeout(Duration.ofSeconds(5))
+              .withTrace(line -> {
+                if (line.startsWith("Txn copy") && isArmed.getAndSet(false)) {
+                  fault.run();
+                }
+              });
+      try (KvClient remote = KvClient.connect(config);
+          Visitor other = new Visitor(remote)) {
+        tab.open(other.root + "?prefix=" + folder);
+        tab.click("Delete…");
+        tab.awaitText("2 to delete");
+        isArmed.set(true);
+        tab.click("Delete 2 keys");
+        tab.awaitText("The write may have been applied");
+        assertThat(mainText()).doesNotContain("Deleted", "Nothing");
+        assertThat(client.get(folder + 0).found()).isNotEqualTo(isApplied);
+        link.reset();
+        client.put(folder + "theirs", "later");
+        client.put(folder + 1, "later");
+        Waiting.eventually("a connection").ignoreExceptions().until(() -> remote.get("a") != null);
 
-      tab.click("Delete 1 key");
-
-      tab.awaitText("The write may have been applied");
-      assertThat(tab.evaluate("document.querySelector('main').innerText"))
-          .doesNotContain("Deleted", "Nothing");
-      assertThat(scripted.get("app/a").found()).isFalse();
-      tab.click("Undo…");
-      tab.click("Revert 1 key");
-      tab.awaitText("Reverted 1 key");
-      assertThat(scripted.get("app/a").found()).isTrue();
-      open("locks");
+        undo(fate, remote);
+      }
     }
+    assertThat(client.get(folder + 0).found()).isEqualTo(fate != Fate.EXPIRED);
+    assertThat(value(folder + 1)).isEqualTo(value(folder + "theirs")).isEqualTo("later");
+  }
+
+  private static void undo(Fate fate, KvClient remote) {
+    if (fate == Fate.EXPIRED) {
+      // These push the transaction out of its session's window.
+      IntStream.range(0, 130).forEach(i -> remote.put("unknown-filler", "v"));
+    }
+    tab.click("Undo…");
+    switch (fate) {
+      case APPLIED -> {
+        tab.awaitText("1 to create, in one", "Skipping 1 key that changed again later");
+        tab.click("Revert 1 key");
+        tab.awaitText("Reverted 1 key");
+      }
+      case EXPIRED -> tab.awaitText("Nothing to revert", "no longer knows its outcome");
+      default -> tab.awaitText("Nothing to revert", "It was not applied, and never will be");
+    }
+    open("locks");
+  }
+
+  private static String mainText() {
+    return tab.evaluate("document.querySelector('main').innerText");
+  }
+
+  @Test
+  void anUndoNamesOtherKeysThatChangedAfterItsPreview() {
+    putAll("deploy/", 0, 2, "good");
+    putAll("deploy/", 0, 2, "bad");
+    open("history?prefix=deploy/");
+    tab.click("Undo this write…");
+    tab.awaitText("2 to update");
+    client.put("deploy/0", "bad");
+    client.put("deploy/theirs", "1");
+
+    tab.click("Revert 2 keys");
+
+    tab.awaitText("2 keys changed after the preview", "deploy/0, deploy/theirs", "Nothing was");
+    tab.click("Preview again");
+    tab.awaitText("2 to update");
+    client.put("deploy/theirs", "2");
+    client.put("deploy/theirs", "3");
+    client.putWithTtl("deploy/heartbeat", "up", Duration.ofHours(1));
+
+    tab.click("Revert 2 keys");
+
+    tab.awaitText("1 key changed after the preview", "deploy/theirs", "Reverted 2 keys");
+    assertThat(tab.evaluate("!!document.querySelector('main .notice.good')")).isEqualTo("false");
+    assertThat(mainText()).doesNotContain("Preview again");
+    assertThat(value("deploy/0")).isEqualTo("good");
   }
 
   @Test

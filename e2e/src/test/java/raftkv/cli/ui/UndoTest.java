@@ -6,6 +6,8 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.cli.common.cluster.Futures;
 import raftkv.cli.ui.Visitor.Shown;
 import raftkv.client.KvValue;
@@ -61,6 +63,36 @@ class UndoTest extends SharedBrowser {
     conflict.press("Preview again").finished().press("Revert 1 key").finished();
 
     assertThat(value("steps")).isEqualTo("1");
+  }
+
+  @Test
+  void aRevertsConflictAlsoNamesOtherChangedKeysOnce() {
+    long good = client.put("beside/a", "good").modIndex();
+    client.put("beside/a", "bad");
+    Shown preview = visitor.post("plan", "prefix=beside/&to=" + good).finished();
+    client.put("beside/a", "theirs");
+    client.put("beside/b", "theirs");
+
+    assertThat(preview.press("Revert 1 key").finished().text())
+        .contains("2 keys changed after the preview", "overwritten: beside/a, beside/b Nothing");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"50, 50 keys changed, false", "51, At least 51 keys, true", "99, At least 51, true"})
+  void anUndoNamesAtMostFiftyOtherKeys(int count, String title, boolean isCut) {
+    String folder = "many" + count + "/";
+    long index = client.put(folder + "mistake", "bad").modIndex();
+    Shown preview = visitor.post("plan", "prefix=" + folder + "&undo=" + index).finished();
+    client.txn(
+        Txn.of(
+            IntStream.range(0, count)
+                .mapToObj(i -> TxnOperation.put(folder + i, "v"))
+                .toArray(TxnOperation[]::new)));
+
+    String result = preview.press("Revert 1 key").finished().text();
+
+    assertThat(result).contains(title, "Reverted 1 key");
+    assertThat(result.contains(", …")).isEqualTo(isCut);
   }
 
   @Tag("long")

@@ -7,6 +7,7 @@ import java.net.Socket;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** Forwards TCP connections to loopback ports, at a rate that a test can lower. */
 public final class Link implements AutoCloseable {
@@ -16,6 +17,8 @@ public final class Link implements AutoCloseable {
   private final List<Integer> targets;
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
   private volatile long bytesPerSecond = Long.MAX_VALUE;
+  private volatile boolean losesRequests;
+  private volatile boolean losesResponses;
   private int turn;
 
   /** Starts to listen on a free port. */
@@ -40,6 +43,26 @@ public final class Link implements AutoCloseable {
     bytesPerSecond = rate;
   }
 
+  /** Discards what callers send, until {@link #reset}. */
+  public void loseRequests() {
+    losesRequests = true;
+  }
+
+  /** Discards what callers would receive, until {@link #reset}. */
+  public void loseResponses() {
+    losesResponses = true;
+  }
+
+  /** Closes all connections, which may lack bytes. New ones lose nothing. */
+  public synchronized void reset() throws IOException {
+    for (Socket socket : sockets) {
+      socket.close();
+    }
+    sockets.clear();
+    losesRequests = false;
+    losesResponses = false;
+  }
+
   private void accept() {
     while (!listener.isClosed()) {
       try {
@@ -50,14 +73,14 @@ public final class Link implements AutoCloseable {
     }
   }
 
-  private void connect(Socket caller) throws IOException {
+  private synchronized void connect(Socket caller) throws IOException {
     for (int tried = 0; tried < targets.size(); tried++) {
       try {
         int target = targets.get(turn++ % targets.size());
         Socket callee = new Socket(InetAddress.getLoopbackAddress(), target);
         sockets.addAll(List.of(caller, callee));
-        inBackground(() -> copy(caller, callee));
-        inBackground(() -> copy(callee, caller));
+        inBackground(() -> copy(caller, callee, () -> losesRequests));
+        inBackground(() -> copy(callee, caller, () -> losesResponses));
         return;
       } catch (IOException refused) {
         // The next port may be open.
@@ -66,7 +89,7 @@ public final class Link implements AutoCloseable {
     caller.close();
   }
 
-  private void copy(Socket from, Socket to) {
+  private void copy(Socket from, Socket to, BooleanSupplier loses) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try (from;
         to) {
@@ -77,7 +100,9 @@ public final class Link implements AutoCloseable {
           TimeUnit.MILLISECONDS.sleep(10);
         }
         TimeUnit.MICROSECONDS.sleep(count * 1_000_000L / Math.max(1, rate));
-        to.getOutputStream().write(buffer, 0, count);
+        if (!loses.getAsBoolean()) {
+          to.getOutputStream().write(buffer, 0, count);
+        }
       }
     } catch (IOException | InterruptedException ended) {
       // Both sockets are closed.
@@ -93,8 +118,6 @@ public final class Link implements AutoCloseable {
   @Override
   public void close() throws IOException {
     listener.close();
-    for (Socket socket : sockets) {
-      socket.close();
-    }
+    reset();
   }
 }

@@ -78,22 +78,24 @@ final class FolderPage {
   }
 
   /**
-   * Opens a key if nothing else starts with the typed text, else lists the prefix. If no key starts
-   * with it, it opens the history of such a key or folder, or else searches for the text.
+   * Opens the history if the typed text names a deleted key or folder. Otherwise, opens a key if
+   * nothing else starts with the text, lists the prefix if something does, or searches for it.
    */
   static Reply jump(Store store, Form query) throws InterruptedException {
     Place prefix = Place.prefix(query.escapedKey("to"));
     Store.Scope scope = store.mayRead(prefix.span()) ? store.scope(prefix.span()) : null;
-    if (scope == null || scope.count() == 0) {
-      Place gone = new Place(prefix.name(), !prefix.name().endsWith("/"));
-      boolean hasHistory = !gone.name().isEmpty() && HistoryPage.exists(store, gone);
-      return Reply.redirect(hasHistory ? gone.link("history") : SearchPage.link(prefix.name()));
-    }
+    long count = scope == null ? 0 : scope.count();
     boolean isKey =
-        scope.count() == 1
+        scope != null
             && store.keys(scope.spans().get(0), 1, Order.ASCENDING).entries().stream()
                 .anyMatch(entry -> entry.key().equals(prefix.name()));
-    return Reply.redirect((isKey ? Place.key(prefix.name()) : prefix).link());
+    Place named = new Place(prefix.name(), !prefix.name().endsWith("/"));
+    boolean isAbsent = named.isKey() ? !isKey : count == 0;
+    if (isAbsent && !named.name().isEmpty() && HistoryPage.exists(store, named)) {
+      return Reply.redirect(named.link("history"));
+    }
+    Place found = isKey && count == 1 ? Place.key(prefix.name()) : prefix;
+    return Reply.redirect(count == 0 ? SearchPage.link(prefix.name()) : found.link());
   }
 
   Reply render() throws InterruptedException {

@@ -3,8 +3,10 @@ package raftkv.cli.ui;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
@@ -12,6 +14,7 @@ import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.UsageError;
 import raftkv.cli.undo.Revert;
 import raftkv.cli.undo.RevertPlan;
 import raftkv.cli.undo.RevertPlan.Action;
@@ -41,6 +44,9 @@ final class Plan {
 
   private record Listed(Action action, String key, ValueDiff diff) {}
 
+  /** Keys can be long, so a hash tells those apart whose shortened names are equal. */
+  private record Conflict(String name, int hash) {}
+
   final String id = KeyBrowser.secret();
   final Place place;
 
@@ -56,7 +62,9 @@ final class Plan {
 
   // Only the running step touches these. Pages read them after the phase has changed.
   private final List<Listed> listed = new ArrayList<>();
-  private final List<String> conflicts = new ArrayList<>();
+  private final Set<Conflict> conflicts = new LinkedHashSet<>();
+  private long conflicting;
+  private boolean hasRun;
   private long nameChars;
   private @Nullable Revert revert;
   private @Nullable Exception failure;
@@ -133,28 +141,50 @@ final class Plan {
     }
     phase = Phase.WRITING;
     progress = 0;
-    Revert started =
-        new Revert(
-            store.client(),
-            changes,
-            key -> {
-              if (conflicts.size() < MAX_LISTED) {
-                conflicts.add(Page.brief(key));
-              }
-            });
+    Revert started = new Revert(store.client(), changes, this::addConflict);
     revert = started;
     run(
         Phase.ENDED,
         () -> {
           started.run(this::advance);
-          // An undo promises nothing about other keys.
-          if (started.isComplete() && undo == null) {
-            for (Span span : scope.spans()) {
-              started.findChangesSince(span.keys(), scope.index());
-            }
-          }
+          hasRun = true;
+          findOtherChanges(started);
           return null;
         });
+  }
+
+  /** Stops once the list is full, because a key that is not listed could be counted twice. */
+  private void findOtherChanges(Revert ended) throws IOException, InterruptedException {
+    for (Span span : scope.spans()) {
+      if (conflicting > MAX_LISTED || ended.previewEnd() <= scope.index()) {
+        return;
+      } else if (undo == null) {
+        ended.findChangesSince(span.keys(), scope.index());
+      } else {
+        undo.findChanges(span, scope.index(), ended.previewEnd(), this::addConflict);
+      }
+    }
+  }
+
+  /** Returns whether all conflicts so far are listed. */
+  private boolean addConflict(String key) {
+    Conflict conflict = new Conflict(Page.brief(key), key.hashCode());
+    if (!conflicts.contains(conflict) && ++conflicting <= MAX_LISTED) {
+      conflicts.add(conflict);
+    }
+    return conflicting <= MAX_LISTED;
+  }
+
+  /** Returns what to undo after an unknown outcome. This asks the cluster. */
+  Undo.Writes resolve() {
+    Revert ended;
+    synchronized (this) {
+      ended = phase == Phase.ENDED ? revert : null;
+    }
+    if (ended == null || !ended.isUncertain()) {
+      throw new UsageError("This plan has no write with an unknown outcome.");
+    }
+    return Undo.resolve(ended);
   }
 
   private void advance(long done) {
@@ -319,8 +349,8 @@ final class Plan {
   }
 
   private void addFailure(Page page) {
-    if (failure != null && revert != null && revert.isComplete()) {
-      page.problem(409, "Other keys may have changed meanwhile", "Preview again to see them.");
+    if (failure != null && hasRun) {
+      page.problem(409, "Other keys may have changed meanwhile", "The history shows them.");
     } else if (failure instanceof KvException refused
         && refused.reason().equals(KvException.COMPACTED)) {
       page.problem(
@@ -339,16 +369,16 @@ final class Plan {
 
   private void addResult(Page page) {
     long written = revert == null ? 0 : revert.written();
-    long conflicting = revert == null ? 0 : revert.conflicts();
     boolean isComplete =
         revert != null && revert.isComplete() && conflicting == 0 && failure == null;
     addFailure(page);
     if (conflicting > 0) {
       page.problem(
           409,
-          Page.count(conflicting, "key") + " changed after the preview",
+          (conflicting > MAX_LISTED ? "At least " : "")
+              + (Page.count(conflicting, "key") + " changed after the preview"),
           "These were not overwritten: "
-              + String.join(", ", conflicts)
+              + conflicts.stream().map(Conflict::name).collect(Collectors.joining(", "))
               + (conflicting > conflicts.size() ? ", …" : ""));
     }
     String done = (isDeletion() ? "Deleted " : "Reverted ") + Page.count(written, "key");
@@ -368,7 +398,8 @@ final class Plan {
     page.html.open("div", "actions");
     page.button("primary", place.isKey() ? "Show the key" : "Show the folder", place.link(), "");
     String name = Page.shown(place.name());
-    if (!isComplete) {
+    // Another preview of an undo would not show the other keys that have changed.
+    if (!isComplete && (undo == null || revert == null || !revert.isComplete())) {
       String field = undo != null ? "undo" : target == 0 ? "delete" : "to";
       String goal = undo != null ? undo.field() : Long.toString(target);
       boolean isFull =
@@ -377,8 +408,7 @@ final class Plan {
       page.post("", text, "plan", place.field(), name, field, goal, "split", isFull ? "1" : "");
     }
     if (revert != null && revert.isUncertain()) {
-      String before = Long.toString(revert.indexBefore(scope.index()));
-      page.post("", "Undo…", "plan", place.field(), name, "to", before);
+      page.post("", "Undo…", "plan", place.field(), name, "id", id);
     } else if (revert != null && revert.written() > 0) {
       page.post("", "Undo…", "plan", place.field(), name, "undo", Undo.field(revert.indexes()));
     }

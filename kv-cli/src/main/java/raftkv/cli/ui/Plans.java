@@ -55,10 +55,13 @@ final class Plans implements AutoCloseable {
 
   Reply create(Form form) throws InterruptedException {
     Place place = Place.ofForm(form);
+    // First, so that the scope's index is not older than a write that this finds.
+    Undo.Writes writes =
+        form.text("id").isEmpty() ? new Undo.Writes(form.text("undo"), "") : find(form).resolve();
     Store.Scope scope = store.scope(place.span());
     boolean deletesFirst = form.number("split") > 0;
-    if (!form.text("undo").isEmpty()) {
-      Undo undo = new Undo(store.client(), form.text("undo"), scope.index());
+    if (!writes.field().isEmpty() || !writes.remark().isEmpty()) {
+      Undo undo = new Undo(store.client(), writes, scope.index());
       return start(place, scope, 0, undo, deletesFirst);
     }
     try {

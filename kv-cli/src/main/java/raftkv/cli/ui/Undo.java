@@ -11,12 +11,15 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.cluster.Futures;
+import raftkv.cli.undo.Revert;
 import raftkv.cli.undo.RevertPlan;
+import raftkv.client.FateResult;
 import raftkv.client.History;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
@@ -47,19 +50,44 @@ final class Undo {
   private final ReadMode present;
 
   private final List<String> named = new ArrayList<>();
+  private final String remark;
   private long changedAgain;
 
-  /** Takes the indexes as {@link #field} writes them. */
-  Undo(KvClient client, String field, long presentIndex) {
+  /**
+   * The writes to take back.
+   *
+   * @param field their indexes, as {@link Undo#field} writes them
+   * @param remark why a transaction with an unknown outcome is not among them; or empty
+   */
+  record Writes(String field, String remark) {}
+
+  Undo(KvClient client, Writes writes, long presentIndex) {
     this.client = client;
+    remark = writes.remark;
     present = ReadMode.LINEARIZABLE.at(presentIndex);
-    for (String word : field.split(" ", -1)) {
+    for (String word : writes.field.isEmpty() ? new String[0] : writes.field.split(" ", -1)) {
       if (!word.matches("[1-9][0-9]{0,17}") || Long.parseLong(word) > presentIndex) {
         throw new UsageError(
             "The write to undo must have an index from 1 to " + presentIndex + ".");
       }
       indexes.add(Long.parseLong(word));
     }
+  }
+
+  /** Finds the writes of a run whose last transaction has an unknown outcome. */
+  static Writes resolve(Revert revert) {
+    FateResult last = revert.cancelUncertain();
+    List<Long> written = new ArrayList<>(revert.indexes());
+    String remark = "";
+    if (last != null && last.index() > 0 && last.fate() == FateResult.Fate.APPLIED) {
+      // If its guards failed, that index has no changes.
+      written.add(last.index());
+    } else if (last != null && last.fate() == FateResult.Fate.NOT_APPLIED) {
+      remark = "It was not applied, and never will be.";
+    } else {
+      remark = "The cluster no longer knows its outcome. If the history shows it, undo it there.";
+    }
+    return new Writes(field(written), remark);
   }
 
   static String field(Collection<Long> indexes) {
@@ -83,6 +111,9 @@ final class Undo {
    */
   void compare(Span span, RevertPlan plan, LongConsumer progress)
       throws IOException, InterruptedException {
+    if (indexes.isEmpty()) {
+      return;
+    }
     WatchOptions options = WatchOptions.from(indexes.first()).withPrevious();
     Deque<Pending> reads = new ArrayDeque<>();
     long bytes = 0;
@@ -102,6 +133,26 @@ final class Undo {
     }
     for (Pending pending : reads) {
       add(pending, plan);
+    }
+  }
+
+  /**
+   * Passes on the permanent keys that changed after the preview, up to an index, while the receiver
+   * returns true. It reads the history, because the span may be a whole store.
+   */
+  void findChanges(Span span, long previewIndex, long lastIndex, Predicate<String> receiver)
+      throws InterruptedException {
+    WatchOptions options = WatchOptions.from(previewIndex + 1).withPrevious();
+    try (History history = client.history(span.keys(), options, lastIndex)) {
+      for (WatchEvent event = history.next(); event != null; event = history.next()) {
+        boolean isPermanent =
+            Stream.of(event.entry(), event.previous()).anyMatch(e -> e != null && e.leaseId() == 0);
+        if (isPermanent
+            && !isSame(event.entry(), event.previous())
+            && !receiver.test(event.key())) {
+          return;
+        }
+      }
     }
   }
 
@@ -147,6 +198,9 @@ final class Undo {
   }
 
   void addSkipped(Page page) {
+    if (!remark.isEmpty()) {
+      page.notice(Tone.WARNING, "Skipping the last transaction", remark);
+    }
     if (changedAgain > 0) {
       page.notice(
           Tone.WARNING,

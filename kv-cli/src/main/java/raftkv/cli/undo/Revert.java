@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.cli.undo.RevertPlan.Action;
 import raftkv.cli.undo.RevertPlan.Change;
 import raftkv.client.Compare;
+import raftkv.client.FateResult;
 import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.KvEntry;
@@ -21,6 +22,7 @@ import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.TxnResult;
 import raftkv.client.session.Outcome;
+import raftkv.client.session.RequestId;
 
 /**
  * Applies a plan. Each write requires that its key is as the plan found it, so a concurrent change
@@ -45,7 +47,13 @@ public final class Revert {
   private long batchBytes;
   private boolean isAtomic;
   private volatile boolean isStopped;
-  private volatile boolean isUncertain;
+
+  /** The failure of the last transaction, if that may have been applied. */
+  private volatile @Nullable KvException uncertain;
+
+  /** The index of the last transaction whose guards failed. */
+  private long conflictIndex;
+
   private long written;
   private long conflicts;
 
@@ -101,11 +109,14 @@ public final class Revert {
         RevertPlan.stateAt(client, keys, lastIndex()), target, this::addConflict);
   }
 
-  /** After a complete run, adds a conflict for each key that changed while the plan was shown. */
+  /**
+   * After a run, adds a conflict for each key that changed while the plan was shown, even if the
+   * run has reported it already.
+   */
   public void findChangesSince(KeyRange keys, long planIndex) throws IOException {
-    if (firstIndex() - 1 > planIndex) {
+    if (previewEnd() > planIndex) {
       plan.forEachDifference(
-          RevertPlan.stateAt(client, keys, firstIndex() - 1),
+          RevertPlan.stateAt(client, keys, previewEnd()),
           RevertPlan.stateAt(client, keys, planIndex),
           this::addConflict);
     }
@@ -160,6 +171,7 @@ public final class Revert {
     RangeGuard guard = isAtomic ? plan.rangeGuard() : null;
     while (!batch.isEmpty() && !isStopped) {
       TxnResult result = send(guard == null ? transaction() : guard.transaction(writes()));
+      conflictIndex = result.succeeded() ? conflictIndex : result.index();
       if (result.succeeded()) {
         indexes.add(result.index());
         written += batch.size();
@@ -181,14 +193,29 @@ public final class Revert {
       return client.txn(txn);
     } catch (KvException failure) {
       // If it was applied but its response is lost, its guards may have failed.
-      isUncertain = failure.outcome() != Outcome.NOT_APPLIED;
+      uncertain = failure.outcome() == Outcome.NOT_APPLIED ? null : failure;
       throw failure;
     }
   }
 
   /** Whether the last transaction may have written keys that {@link #written} does not count. */
   public boolean isUncertain() {
-    return isUncertain;
+    return uncertain != null;
+  }
+
+  /**
+   * Cancels the {@linkplain #isUncertain uncertain} transaction unless it was applied, and returns
+   * its final outcome; null if it has no id.
+   */
+  public @Nullable FateResult cancelUncertain() {
+    KvException failure = uncertain;
+    RequestId id = failure == null ? null : failure.requestId();
+    return id == null ? null : client.cancel(id);
+  }
+
+  /** The last index before the first write, or else at the last conflict; 0 if there is neither. */
+  public long previewEnd() {
+    return indexBefore(conflictIndex);
   }
 
   /** The index to which an undo returns, given the plan's. */
