@@ -10,6 +10,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -43,6 +44,7 @@ import raftkv.client.KvException;
 import raftkv.client.KvValue;
 import raftkv.client.Permission;
 import raftkv.client.ReadMode;
+import raftkv.client.Registration;
 import raftkv.client.Txn;
 import raftkv.client.TxnOperation;
 import raftkv.client.WatchEvent;
@@ -194,6 +196,25 @@ class CacheIT {
             .isInstanceOfSatisfying(
                 KvException.class,
                 e -> assertThat(e.reason()).isEqualTo(KvException.PERMISSION_DENIED));
+      }
+    }
+  }
+
+  /** The TTL is so long that only the watch can notice the restore. */
+  @Test
+  void aRegistrationReturnsAfterARestore() throws Exception {
+    try (Cluster cluster = Cluster.of(1, directory)) {
+      cluster.startAll();
+      cluster.awaitHealthy();
+      try (KvClient app = connectAs(cluster, "app");
+          Registration up = app.register("services/a", "up", Duration.ofMinutes(30))) {
+        app.put("c/a", "1");
+        long lease = app.get("services/a").entry().leaseId();
+
+        restore(cluster.node(1), app);
+
+        eventually("the key").until(() -> app.get("services/a").found() && up.isRegistered());
+        assertThat(app.get("services/a").entry().leaseId()).isNotEqualTo(lease);
       }
     }
   }

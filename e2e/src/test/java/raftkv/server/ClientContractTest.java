@@ -259,6 +259,7 @@ class ClientContractTest {
           case "MemberCalls" -> client.cluster().membership();
           case "LeaseCalls" -> client.leases();
           case "Lease" -> client.openLease(LONG);
+          case "Registration" -> client.register(name, "up", LONG);
           case "Lock" -> Objects.requireNonNull(client.tryLock(name, OPTIONS));
           case "Election" -> Objects.requireNonNull(client.tryElect(name, KvValue.of(""), OPTIONS));
           case "Turn" -> blockedTurn();

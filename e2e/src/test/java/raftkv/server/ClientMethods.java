@@ -24,7 +24,7 @@ final class ClientMethods {
         """
         KvClient: put put put putWithTtl get get delete delete deleteIf deleteRange txn txn list
         KvClient: compareAndSet compareAndSet count count watch cache openLease fateOf cancel
-        KvClient: conditionHeld
+        KvClient: conditionHeld register register
         KvClient: lock tryLock tryLock lockInterruptibly
         KvClient: elect elect tryElect electInterruptibly leaderOf
         KvCache: awaitIndex
@@ -60,6 +60,7 @@ final class ClientMethods {
         Lock: end release close
         Election: end release close
         Turn: left onBlocked
+        Registration: close
         KvCache: addListener removeListener close
         Watch: close
         History: close
@@ -72,8 +73,9 @@ final class ClientMethods {
         Builder: discovery tlsServerName
         ClusterCalls: endpoints membership
         Lease: id isAlive remaining
-        Lock: name key token isHeld remaining
-        Election: name key token isLeader remaining
+        Lock: name key token guard isHeld remaining
+        Election: name key token guard isLeader remaining
+        Registration: isRegistered
         Turn: blocker joined
         KvCache: view staleness failure toString
         """);

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import raftkv.client.KvEntry;
+import raftkv.client.ReadMode;
 import raftkv.spring.lock.KvLeader;
 import raftkv.testing.KvClusterExtension;
 
@@ -31,14 +32,20 @@ class ExampleApplicationTest {
       awaitOutput("Howdy from token " + firstToken);
       assertThat(second.getBean(KvLeader.class).isLeader()).isFalse();
       assertThat(KV.client().leaderOf("locks/greeter").value().toText()).startsWith("example (pid");
+      assertThat(instances()).isEqualTo(2);
 
       first.close();
+      assertThat(instances()).isOne();
       long secondToken = awaitToken(second);
       assertThat(secondToken).isGreaterThan(firstToken);
       awaitOutput("Howdy from token " + secondToken);
     } finally {
       first.close();
     }
+  }
+
+  private static long instances() {
+    return KV.client().count(ExampleApplication.INSTANCES, ReadMode.LINEARIZABLE).count();
   }
 
   private static ConfigurableApplicationContext start() {

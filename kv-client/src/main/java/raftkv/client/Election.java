@@ -41,6 +41,11 @@ public final class Election implements AutoCloseable {
     return place.token();
   }
 
+  /** Returns a condition that holds only during this leadership. See {@link Lock#guard}. */
+  public Compare guard() {
+    return new Lock(place).guard();
+  }
+
   /**
    * Whether this client leads. Turns false before the lease can expire, but only shortly after
    * another client deletes the key or revokes the lease. See {@link Lease#isAlive}.
@@ -65,14 +70,9 @@ public final class Election implements AutoCloseable {
   /** Changes the leader's value. The result is false if this client is no longer the leader. */
   public CompletableFuture<Boolean> proclaim(KvValue value) {
     Objects.requireNonNull(value, "value");
-    Compare same =
-        Compare.number(
-            KeyRange.key(place.key()),
-            Compare.Property.CREATE_INDEX,
-            Compare.Relation.EQUAL,
-            place.token());
     TxnOperation.Put put = TxnOperation.put(place.key(), value).with(new Lifetime.Unchanged());
-    return kv.txn(Txn.when(same).then(put), WriteOptions.DEFAULT).thenApply(TxnResult::succeeded);
+    return kv.txn(Txn.when(guard()).then(put), WriteOptions.DEFAULT)
+        .thenApply(TxnResult::succeeded);
   }
 
   /** Resigns asynchronously; see {@link Lease#release}. */

@@ -424,13 +424,33 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
-   * Creates a lease that the client keeps alive until it is closed.
+   * Creates a lease that the client keeps alive until it is closed or lost. For a key that must
+   * return after a loss, use {@link #register(String, String, Duration)}.
    *
    * @param ttl how long the lease survives without a keep-alive
    * @throws KvException if the write was not confirmed
    */
   public Lease openLease(Duration ttl) {
     return await(blocking().openLease(ttl));
+  }
+
+  /** Registers a key with a text, see {@link #register(String, KvValue, Duration)}. */
+  public Registration register(String key, String value, Duration ttl) {
+    return register(key, KvValue.of(value), ttl);
+  }
+
+  /**
+   * Stores a key under a lease, replacing any existing value, and keeps it there until the {@link
+   * Registration} is closed. This needs permission to read and write the key.
+   *
+   * @param ttl how long the key survives this process
+   * @throws KvException if the first write was not confirmed. It is not repeated, and if it took
+   *     effect, its key is deleted or expires
+   */
+  public Registration register(String key, KvValue value, Duration ttl) {
+    Registration registration = new Registration(engine, blocking(), key, value, ttl);
+    awaitStart(registration.start(), registration::close);
+    return registration;
   }
 
   /** Returns the individual lease calls, for programs that send their own keep-alives. */
@@ -613,9 +633,9 @@ public final class KvClient implements AutoCloseable {
 
   /**
    * Closes the client. Its waiters leave their queues, and releases that have begun get a second to
-   * finish. Locks and leases that are still held are left to expire, because their work may
-   * continue. Requests in flight fail with {@link KvException#CLOSED}; the outcome of a write that
-   * was already sent is then unknown.
+   * finish. Locks, leases and registrations that are still open are left to expire, because their
+   * work may continue. Requests in flight fail with {@link KvException#CLOSED}; the outcome of a
+   * write that was already sent is then unknown.
    *
    * <p>This returns within two seconds, even if a callback blocks the client's thread. In a
    * callback, it returns at once.

@@ -10,12 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A lease that the client keeps alive in the background, until it is closed. Its keys are deleted
  * when it is closed or expires, which happens if this process dies or cannot reach the cluster for
- * one TTL.
+ * one TTL. A lost lease stays lost; a {@link Registration} replaces its own.
  *
  * <pre>{@code
  * try (Lease lease = client.openLease(Duration.ofSeconds(10))) {
- *   client.put("workers/7", KvValue.of("busy"), new Lifetime.OfLease(lease.id()));
- *   ...
+ *   client.txn(Txn.of(TxnOperation.put("jobs/7/owner", "host3").underLease(lease.id())));
  * }
  * }</pre>
  *

@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>A paused process may not notice in time that it has lost the lock. The protected resource
  * should therefore remember the highest fencing {@link #token} it has seen, and reject lower ones.
+ * For keys in the store, {@link #guard} does that.
  */
 public final class Lock implements AutoCloseable {
   private final LockAttempt.Place place;
@@ -36,6 +37,19 @@ public final class Lock implements AutoCloseable {
   /** The fencing token: the create index of the key, higher than that of each earlier holder. */
   public long token() {
     return place.token();
+  }
+
+  /**
+   * Returns a condition that holds only while this client has the lock. A transaction with it
+   * cannot take effect after the lock has passed on, however long this process was paused:
+   *
+   * <pre>{@code
+   * client.txn(Txn.when(lock.guard()).then(TxnOperation.put("report", text))).succeeded()
+   * }</pre>
+   */
+  public Compare guard() {
+    return Compare.number(
+        KeyRange.key(key()), Compare.Property.CREATE_INDEX, Compare.Relation.EQUAL, token());
   }
 
   /**

@@ -19,6 +19,8 @@
  *                                  '--&gt; ResumingWatch  goes on at the next node; also for
  *                                                      Watch, WatchPublisher and CacheFeed
  *
+ *   Registration --&gt; Lease, ResumingWatch  reads its key after each change, and puts it back
+ *
  *   KvCache --&gt; CacheFeed  lists and watches; publishes each CacheView, which wraps an EntryTree
  * </pre>
  *

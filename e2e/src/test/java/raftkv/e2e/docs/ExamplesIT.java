@@ -48,7 +48,9 @@ final class ExamplesIT extends ExamplesFixture {
     shell.replay(block("README#raft-kv/3"));
     commandLine();
     javaBasics();
+    javaTransactions();
     javaLock();
+    javaRegistration();
     javaWatch();
     http();
     shell.run(block("backup#back-up").with("0 3 * * *", "").with("/var/backups/kv", "backups"));
@@ -109,10 +111,7 @@ final class ExamplesIT extends ExamplesFixture {
     java(block("README#from-java")).run();
     assertThat(valueOf("key1")).isEqualTo("value1");
 
-    String hello = addresses.confine(block("kv-client#getting-started/3"));
-    Path classes = Snippet.compile("Hello", hello, directory);
-    shell.export("CLASSPATH", classes + File.pathSeparator + System.getProperty("java.class.path"));
-    assertThat(shell.run("\"$JAVA_HOME/bin/java\" $KV_JAVA_OPTS Hello")).isEqualTo("hello\n");
+    assertThat(runProgram("Hello", "kv-client#getting-started/3")).isEqualTo("hello\n");
 
     java(block("kv-client#getting-started/4")).run();
     assertThat(Security.getProperty("networkaddress.cache.ttl")).isEqualTo("0");
@@ -125,6 +124,33 @@ final class ExamplesIT extends ExamplesFixture {
 
     java(block("kv-client#asynchronous-calls")).run();
     assertThat(client().count("key", ReadMode.LINEARIZABLE).count()).isEqualTo(1_000);
+  }
+
+  /** Compiles a block as it is, without added imports, and returns its output. */
+  private String runProgram(String name, String example) throws IOException {
+    Path classes = Snippet.compile(name, addresses.confine(block(example)), directory);
+    shell.export("CLASSPATH", classes + File.pathSeparator + System.getProperty("java.class.path"));
+    return shell.run("\"$JAVA_HOME/bin/java\" $KV_JAVA_OPTS " + name);
+  }
+
+  private void javaTransactions() throws IOException {
+    assertThat(runProgram("Worker", "kv-client#transactions")).isEqualTo("done\n");
+    assertThat(valueOf("jobs/1")).isEqualTo("done");
+
+    client().put("claims/2", "another");
+    assertThat(runProgram("Worker", "kv-client#transactions")).isEmpty();
+    assertThat(valueOf("jobs/last")).isEqualTo("2");
+  }
+
+  private void javaRegistration() throws Exception {
+    List<Long> counts = new ArrayList<>();
+    Snippet example = java(block("kv-client#registration"));
+    example.onServe = () -> counts.add(client().count("services/", ReadMode.LINEARIZABLE).count());
+
+    example.run();
+    example.onServe.run();
+
+    assertThat(counts).containsExactly(1L, 0L);
   }
 
   private void javaLock() throws Exception {

@@ -45,6 +45,7 @@ public abstract class Snippet {
   protected ClientConfig config;
   protected String password;
 
+  Runnable onServe;
   LongPredicate onClean;
   Consumer<List<KvEntry>> onLoad;
   Consumer<WatchEvent> onApply;
@@ -57,6 +58,10 @@ public abstract class Snippet {
 
   protected final boolean cleanSomething(long token) {
     return onClean.test(token);
+  }
+
+  protected final void serve() {
+    onServe.run();
   }
 
   protected final void load(List<KvEntry> entries) {

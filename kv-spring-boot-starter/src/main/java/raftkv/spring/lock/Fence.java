@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.concurrent.CustomizableThreadFactory;
 import raftkv.client.Compare;
 import raftkv.client.Election;
-import raftkv.client.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.client.Lease;
 import raftkv.client.Lock;
@@ -40,7 +39,7 @@ public final class Fence {
   /** What a lock and a leadership have in common. */
   record Hold(
       String name,
-      String key,
+      Compare guard,
       long token,
       BooleanSupplier isAlive,
       CompletableFuture<Lease.End> end) {}
@@ -58,11 +57,12 @@ public final class Fence {
   }
 
   static Fence of(Lock lock, Executor callbacks) {
-    return of(new Hold(lock.name(), lock.key(), lock.token(), lock::isHeld, lock.end()), callbacks);
+    return of(
+        new Hold(lock.name(), lock.guard(), lock.token(), lock::isHeld, lock.end()), callbacks);
   }
 
   static Fence of(Election won, Executor callbacks) {
-    return of(new Hold(won.name(), won.key(), won.token(), won::isLeader, won.end()), callbacks);
+    return of(new Hold(won.name(), won.guard(), won.token(), won::isLeader, won.end()), callbacks);
   }
 
   static Fence of(Hold hold, Executor callbacks) {
@@ -107,8 +107,7 @@ public final class Fence {
    * }</pre>
    */
   public Compare guard() {
-    return Compare.number(
-        KeyRange.key(hold.key()), Compare.Property.CREATE_INDEX, Compare.Relation.EQUAL, token());
+    return hold.guard();
   }
 
   /**

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
+import raftkv.client.Compare;
 import raftkv.client.Lease;
 
 /** How a fence follows its lease. */
@@ -14,7 +15,9 @@ class FenceTest {
     AtomicBoolean isAlive = new AtomicBoolean(false);
     AtomicBoolean isLost = new AtomicBoolean();
     CompletableFuture<Lease.End> end = new CompletableFuture<>();
-    Fence fence = Fence.of(new Fence.Hold("job", "job/1", 1, isAlive::get, end), Runnable::run);
+    Fence fence =
+        Fence.of(
+            new Fence.Hold("job", Compare.exists("job/1"), 1, isAlive::get, end), Runnable::run);
     fence.onLost(() -> isLost.set(true));
 
     assertThat(fence.isHeld()).isFalse();
