@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -85,7 +85,8 @@ class MonitoringTest {
       // The first time mark can be later than the first change.
       String atLeastThree = "([3-9]|\\d\\d)";
       assertThat(monitoring.page("/")).containsPattern("History age\\D*" + atLeastThree + " s");
-      assertThat(monitoring.page("/metrics")).containsPattern("history_age_seconds " + atLeastThree);
+      assertThat(monitoring.page("/metrics"))
+          .containsPattern("history_age_seconds " + atLeastThree);
       assertThat(cluster.client().cluster().limits().join().getUsage().getHistoryAgeMs())
           .isGreaterThan(3_000);
     }
