@@ -165,7 +165,9 @@ class RegistrationFaultsIT {
   }
 
   private void takeOneKey() {
-    observer.put(PREFIX + owned.remove(random.nextInt(owned.size())), "successor");
+    Integer key = owned.get(random.nextInt(owned.size()));
+    owned.removeIf(key::equals);
+    observer.put(PREFIX + key, "successor");
   }
 
   private KvEntry entry(int key) {
