@@ -23,7 +23,7 @@ import raftkv.errors.Causes;
  * still parses every key and certificate, and takes over whatever this provider declines.
  */
 public final class NativeCrypto extends Provider {
-  /** The system property that turns it off, with the value {@code false}. */
+  /** The system property that turns it off, with any value but {@code true}. */
   static final String ENABLED = "raftkv.nativeCrypto";
 
   private static final long serialVersionUID = 1L;
@@ -61,8 +61,8 @@ public final class NativeCrypto extends Provider {
 
   @SuppressWarnings("restricted") // The launchers enable native access.
   static String tryToInstall() {
-    if ("false".equalsIgnoreCase(System.getProperty(ENABLED))) {
-      return "Java, because " + ENABLED + " is false";
+    if (!Boolean.parseBoolean(System.getProperty(ENABLED, "true"))) {
+      return "Java, because " + ENABLED + " is not true";
     }
     Stream<String> providers = Stream.of(Security.getProviders()).map(Provider::getName);
     if (!providers.limit(USUAL_PROVIDERS.size()).toList().equals(USUAL_PROVIDERS)) {

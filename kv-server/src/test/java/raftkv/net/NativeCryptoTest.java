@@ -66,11 +66,12 @@ class NativeCryptoTest {
     assertThat(Security.getProvider(provider.getName())).isNull();
   }
 
-  @Test
-  void itCanBeTurnedOff() {
-    System.setProperty(NativeCrypto.ENABLED, "false");
+  @ParameterizedTest
+  @ValueSource(strings = {"false", "no"})
+  void itCanBeTurnedOff(String value) {
+    System.setProperty(NativeCrypto.ENABLED, value);
 
-    assertThat(NativeCrypto.tryToInstall()).endsWith("raftkv.nativeCrypto is false");
+    assertThat(NativeCrypto.tryToInstall()).endsWith("raftkv.nativeCrypto is not true");
   }
 
   @ParameterizedTest
