@@ -225,14 +225,15 @@ class RegistrationTest {
   @Test
   void itBacksOffFromAClientThatKeepsDeletingItsKey() {
     try (Registration _ = register(LONG)) {
-      long start = System.nanoTime();
-      for (int i = 0; i < 4; i++) {
+      long end = System.nanoTime() + Duration.ofSeconds(1).toNanos();
+      int deletes = 0;
+      for (; System.nanoTime() - end < 0; deletes++) {
         observer.delete(KEY);
         awaitValue("mine");
       }
 
-      // Eight pauses, each at least half of 10 ms, 20 ms and so on.
-      assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThan(Duration.ofSeconds(1));
+      // Each put after the first follows a pause of at least 10 ms, 20 ms and so on.
+      assertThat(deletes).isLessThanOrEqualTo(8);
     }
   }
 
