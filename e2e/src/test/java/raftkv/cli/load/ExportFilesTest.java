@@ -81,7 +81,7 @@ class ExportFilesTest {
   }
 
   @Test
-  void dotFilesAreExportedSyncedBackAndRemoved() {
+  void dotFilesAreExportedSyncedBackAndRemoved() throws IOException {
     List<String> names = List.of(".htpasswd", ".gitignore", ".well-known/a", "tls/.b");
     names.forEach(name -> cluster.client().put("web/" + name, name));
     List<KvEntry> before = stored();
@@ -89,7 +89,8 @@ class ExportFilesTest {
     export(ExitCode.DONE);
 
     names.forEach(name -> assertThat(folder.resolve(name)).hasContent(name));
-    assertThat(run(ExitCode.USAGE, "sync web/ --yes --from", folder).err()).contains("--dot-files");
+    Files.writeString(folder.resolve(".env"), "someone else's");
+    run(ExitCode.DONE, "sync web/ --yes --from", folder);
     run(ExitCode.DONE, "sync web/ --yes --dot-files keep --from", folder);
     assertThat(stored()).isEqualTo(before);
 

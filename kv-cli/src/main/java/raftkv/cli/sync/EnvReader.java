@@ -170,7 +170,7 @@ final class EnvReader {
       String what =
           dollar.group("twice") != null
               ? "$$ is one $ to some programs, and two to others"
-              : "only a ${NAME} from an earlier line is expanded, and the environment is not read";
+              : "only a ${NAME} from an earlier line or file is expanded, never the environment";
       throw source.mistake(line, what + ": to keep each $, put the value in single quotes");
     }
     return value.toText();

@@ -19,6 +19,9 @@ final class FolderReader {
   /** The files of a mounted ConfigMap are links through this one, which each update replaces. */
   private static final String CONFIG_MAP_LINK = "..data";
 
+  /** Marks a folder of {@code export --to}, which has the same layout. */
+  private static final String EXPORT_MARK = "..kv.lock";
+
   /** What git, macOS and editors leave in a folder. */
   private static final Pattern OF_TOOLS =
       Pattern.compile(
@@ -95,9 +98,14 @@ final class FolderReader {
     if (name.startsWith("..") || name.equals(".git")) {
       return false;
     }
+    if (dotFiles != DotFiles.SKIP && Files.exists(root.resolve(EXPORT_MARK))) {
+      // Its state has exactly the keys. A hidden file beside that is someone else's.
+      return Files.exists(root.resolve(CONFIG_MAP_LINK).resolve(path + name));
+    }
     if (dotFiles == null && !OF_TOOLS.matcher(name).matches()) {
       throw source.mistake(
-          "'" + path + name + "' starts with a dot: add --dot-files keep, or --dot-files skip");
+          ("'" + path + name + "' starts with a dot: add --dot-files keep,")
+              + " or --dot-files skip if the prefix should have no such keys");
     }
     return dotFiles == DotFiles.KEEP;
   }

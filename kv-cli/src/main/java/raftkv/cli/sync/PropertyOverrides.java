@@ -79,14 +79,17 @@ final class PropertyOverrides {
     for (Name old : namesOf(key, earlier)) {
       Name name = replacing.get(relaxed(old.text));
       if (name == null) {
-        if (old.isFirst() && continued.contains(relaxed(old.text))) {
+        if ((old.isFirst() || old.index.isEmpty()) && continued.contains(relaxed(old.text))) {
           throw later.mistake("it sets a part of the list '" + old.text + "': set all of it");
         }
       } else if (!keys.contains(key) && (!old.isDotted() || old.isFirst() || name.isFirst())) {
         if (!name.text.equals(old.text) || name.isDotted() || old.isDotted()) {
+          boolean isSpelledAlike = name.text.equals(old.text);
           throw later.mistake(
               ("'" + name.text + name.index + "' would not override '" + key + "' of an earlier")
-                  + " file: spell them alike, and write a list as a[0], or set all its keys again");
+                  + (isSpelledAlike
+                      ? " file: write a list as a[0], or set all keys of a map again"
+                      : " file: spell them alike"));
         }
         return true;
       }

@@ -293,6 +293,7 @@ class SourcesTest {
         "properties|m[k]=1|m.k=2|would not override 'm[k]'",
         "properties|my-l[0]=a;my-l[1]=b|myL[0]=c|'myL[0]' would not override",
         "properties|l[0]=a;l[1]=b|l[1]=c|a part of the list 'l'",
+        "properties|l=a,b|l[1]=c|a part of the list 'l'",
         "properties|l.0=a;l.1=b|l.0=c|would not override 'l.1'",
         "properties|l[0]=a;l[1]=b|l.0=c|would not override",
         "properties|l.0=a|l=c|would not override",
