@@ -582,7 +582,7 @@ class Race:
 
 
 def features(session: Session) -> str:
-    """Every feature, on the tarball and without simulated hardware, worst first. Takes under 15 minutes beside etcd."""
+    """Every feature, on the tarball and without simulated hardware, worst first. Takes about 15 minutes beside etcd."""
     began, chosen = time.monotonic(), session.chosen(row.name for row in ROWS)
     if not chosen:
         raise SystemExit("--only matches none of these rows:\n" + "\n".join(row.name for row in ROWS))
