@@ -63,7 +63,7 @@ class FollowLogTest {
 
   private KvStateMachine restored(ByteString backup) throws IOException {
     Files.write(directory.resolve("base"), backup.toByteArray());
-    KvStateMachine machine = new KvStateMachine();
+    KvStateMachine machine = KvStateMachine.empty();
     machine.restore(
         BackupFile.read(new ReadOnlyDisk(directory), "base", KvStateReader.building()).image());
     return machine;

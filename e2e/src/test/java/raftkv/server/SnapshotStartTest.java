@@ -90,7 +90,7 @@ class SnapshotStartTest {
         DataDirectory.open(FileDisk.open(node), new NodeId(1), ignored -> {})) {
       List<LogEntry> entries =
           LogRecovery.recover(held, WalConfig.DEFAULT, ignored -> {}).entries().toList();
-      KvStateMachine machine = new KvStateMachine();
+      KvStateMachine machine = KvStateMachine.empty();
       entries.forEach(machine::apply);
       long term = entries.get(entries.size() - 1).term();
       Bytes put =

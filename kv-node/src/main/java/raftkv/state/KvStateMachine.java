@@ -88,40 +88,26 @@ public final class KvStateMachine implements StateMachine {
   private final long historyBytes;
   private final long historyFloorBytes;
 
-  /** Creates an empty state that stays at level 1. */
-  public KvStateMachine() {
-    this(1, 0);
-  }
-
   /**
    * Creates an empty state.
    *
+   * @param servedLevel see {@link #servedLevel}
    * @param newestLevel the level to which this node would raise it as leader
    * @param historyBytes the size of the history that it would then have
+   * @param historyFloorBytes see {@link LimitBook#floorBytes}. It affects the result of applying
+   *     the log, so all nodes of a cluster need the same
    */
-  public KvStateMachine(int newestLevel, long historyBytes) {
-    this(newestLevel, historyBytes, LimitBook.MIN_BYTES_ON_FULL_DISK);
-  }
-
-  /**
-   * Creates an empty state with another {@link LimitBook#floorBytes}, to test with small disks. It
-   * affects the result of applying the log, so all nodes of a cluster need the same.
-   */
-  public KvStateMachine(int newestLevel, long historyBytes, long historyFloorBytes) {
-    this(
-        Math.min(newestLevel, FormatLevel.SERVED.number()),
-        newestLevel,
-        historyBytes,
-        historyFloorBytes);
-  }
-
-  /** Creates an empty state with another {@link #servedLevel}, to test upgrades. */
   public KvStateMachine(
       int servedLevel, int newestLevel, long historyBytes, long historyFloorBytes) {
     this.servedLevel = servedLevel;
     this.newestLevel = newestLevel;
     this.historyBytes = historyBytes;
     this.historyFloorBytes = historyFloorBytes;
+  }
+
+  /** Returns an empty state that proposes no level of its own, as tools and tests need it. */
+  public static KvStateMachine empty() {
+    return new KvStateMachine(1, 1, 0, LimitBook.MIN_BYTES_ON_FULL_DISK);
   }
 
   /** Also checks the command against the cluster's limits. */

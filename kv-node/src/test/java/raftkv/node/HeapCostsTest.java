@@ -68,7 +68,7 @@ class HeapCostsTest {
   private final KvNode node = cluster.node(1);
 
   /** A state without a node, whose log and disk would be in the heap too. */
-  private final KvStateMachine state = new KvStateMachine();
+  private final KvStateMachine state = KvStateMachine.empty();
 
   /** Keeps captures alive, which a local variable would not do reliably. */
   private final List<StateCapture> captures = new ArrayList<>();

@@ -110,7 +110,7 @@ public final class KvNode extends MemoryPlatform {
   DurableState storedLog() {
     DataDirectory copy =
         DataDirectory.open(disk.afterPowerCut(PowerCutOutcome.none()), id, this::warn);
-    return NodeFiles.intact(copy, wal, new KvStateMachine(), this::warn).durable();
+    return NodeFiles.intact(copy, wal, KvStateMachine.empty(), this::warn).durable();
   }
 
   /** A store without snapshots, for tests of a log repair without a node. */

@@ -52,7 +52,7 @@ public abstract class MemoryPlatform implements Platform {
   public final NodeProbe probe = new NodeProbe();
   public final List<NodeFailure> failures = new ArrayList<>();
   public MemoryDisk disk = new MemoryDisk();
-  KvStateMachine machine = new KvStateMachine();
+  KvStateMachine machine = KvStateMachine.empty();
 
   /** The latency of a task on each worker. */
   public long forceNanos = MILLI / 5;

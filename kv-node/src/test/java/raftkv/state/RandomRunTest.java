@@ -60,7 +60,7 @@ final class RandomRunTest {
       send(log, commands.next(log));
     }
 
-    KvStateMachine other = new KvStateMachine();
+    KvStateMachine other = KvStateMachine.empty();
     for (int i = 0; i < log.entries.size(); i++) {
       other.capture(); // copies where the first one changed in place
       assertThat(other.apply(log.entries.get(i))).isEqualTo(log.answers.get(i));

@@ -40,7 +40,7 @@ final class StateCaptureTest {
    */
   private static final KvLimits TIGHT = new KvLimits(1_024, 42, 128, 1_000, 1 << 20, 12, 6, 600);
 
-  private final KvStateMachine restored = new KvStateMachine();
+  private final KvStateMachine restored = KvStateMachine.empty();
 
   /**
    * Before and after the capture, sessions are evicted, answers are dropped, requests are cancelled
@@ -229,7 +229,7 @@ final class StateCaptureTest {
   /** Any other exception than {@link MalformedInput} fails the test. */
   private static StateImage readAll(byte[] state) {
     try {
-      StateReader reader = new KvStateMachine().reader();
+      StateReader reader = KvStateMachine.empty().reader();
       reader.take(Bytes.wrap(state));
       return reader.finish();
     } catch (MalformedInput refused) {

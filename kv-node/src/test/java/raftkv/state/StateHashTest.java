@@ -49,8 +49,8 @@ final class StateHashTest {
 
   @Test
   void nothingHasTheEmptyHash() {
-    assertThat(new KvStateMachine().hash()).isEqualTo(StateHash.EMPTY);
-    assertThat(new KvStateMachine().recomputeHash()).isEqualTo(StateHash.EMPTY);
+    assertThat(KvStateMachine.empty().hash()).isEqualTo(StateHash.EMPTY);
+    assertThat(KvStateMachine.empty().recomputeHash()).isEqualTo(StateHash.EMPTY);
   }
 
   /** Byte strings start with their length, so the border between two strings matters. */

@@ -44,7 +44,7 @@ final class TestLog {
 
   final List<LogEntry> entries = new ArrayList<>();
   final List<Bytes> answers = new ArrayList<>();
-  final KvStateMachine machine = new KvStateMachine();
+  final KvStateMachine machine = KvStateMachine.empty();
 
   private boolean checked = true;
 
@@ -163,7 +163,7 @@ final class TestLog {
 
   /** Loads a snapshot of the state into a new state machine, which must have the same hash. */
   KvStateMachine reloaded() {
-    KvStateMachine copy = new KvStateMachine();
+    KvStateMachine copy = KvStateMachine.empty();
     StateReader reader = copy.reader();
     reader.take(snapshot());
     copy.restore(reader.finish());

@@ -110,7 +110,7 @@ class UsersAndRolesTest extends AuthFixture {
 
   @Test
   void aStateWithoutItsSecretsHasTheSameHashButVerifiesNoToken() {
-    KvStateMachine copy = new KvStateMachine();
+    KvStateMachine copy = KvStateMachine.empty();
     StateReader reader = copy.reader();
     reader.take(reader.withoutSecrets(log.snapshot()));
     copy.restore(reader.finish());

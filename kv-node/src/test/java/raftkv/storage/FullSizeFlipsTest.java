@@ -159,7 +159,7 @@ final class FullSizeFlipsTest {
     SortedMap<String, byte[]> files = new TreeMap<>(FILES);
     files.remove(older);
     List<String> warnings = new ArrayList<>();
-    KvStateMachine machine = new KvStateMachine();
+    KvStateMachine machine = KvStateMachine.empty();
     DataDirectory directory =
         DataDirectory.open(flipped(files, newest, at, mask), NodeFiles.NODE, warnings::add);
     SnapshotFile found =

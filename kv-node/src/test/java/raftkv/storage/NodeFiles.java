@@ -53,7 +53,7 @@ public final class NodeFiles implements LogStore.Listener, WalTimer {
   private static final Incarnation INCARNATION = new Incarnation(1, 1);
   private static final long TERM = 3;
 
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine = KvStateMachine.empty();
   private final Worker worker = new AtOnce();
   private final Shape shape;
   private long ticket;
@@ -125,7 +125,7 @@ public final class NodeFiles implements LogStore.Listener, WalTimer {
     List<String> warnings = new ArrayList<>();
     DataDirectory directory = DataDirectory.open(disk, NODE, warnings::add);
     try {
-      KvStateMachine state = new KvStateMachine();
+      KvStateMachine state = KvStateMachine.empty();
       DurableState durable = intact(directory, config, state, warnings::add).durable().inMemory();
       for (LogEntry entry : durable.entries()) {
         if (entry.index() > state.appliedIndex()) {

@@ -38,7 +38,7 @@ import raftkv.storage.values.ValueFiles;
 final class ScenarioLog {
   private final List<LogEntry> text = new ArrayList<>();
   private final Map<LogPosition, StateHash> hashes = new HashMap<>();
-  private KvStateMachine machine = new KvStateMachine();
+  private KvStateMachine machine = KvStateMachine.empty();
 
   /** A snapshot as a peer offers it. */
   record Offer(SnapshotFile file, Bytes bytes) {}
@@ -102,7 +102,7 @@ final class ScenarioLog {
   }
 
   private KvStateMachine stateAt(long index) {
-    KvStateMachine state = new KvStateMachine();
+    KvStateMachine state = KvStateMachine.empty();
     text.subList(0, (int) index).forEach(state::apply);
     return state;
   }
@@ -110,7 +110,7 @@ final class ScenarioLog {
   /** A peer's snapshot of that index. */
   Offer offer(long index) {
     MemoryDisk disk = new MemoryDisk();
-    KvStateMachine any = new KvStateMachine();
+    KvStateMachine any = KvStateMachine.empty();
     FileSnapshotStore peers =
         new FileSnapshotStore(
             new ValueFiles(disk),

@@ -51,7 +51,7 @@ final class StoredNode implements LogStore.Listener, WalTimer {
   final DurableState durable;
   final StartChoice choice;
   final List<StoredSnapshot> stored;
-  final KvStateMachine machine = new KvStateMachine();
+  final KvStateMachine machine = KvStateMachine.empty();
   final FileSnapshotStore snapshots;
   final SegmentedWal wal;
 

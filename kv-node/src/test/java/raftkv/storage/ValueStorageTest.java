@@ -354,7 +354,7 @@ final class ValueStorageTest {
     node.node.run();
     MemoryDisk copy = disk.afterKill();
     DataDirectory directory = DataDirectory.open(copy, NodeFiles.NODE, warning -> {});
-    var found = NodeFiles.intact(directory, NodeFiles.SMALL, new KvStateMachine(), warning -> {});
+    var found = NodeFiles.intact(directory, NodeFiles.SMALL, KvStateMachine.empty(), warning -> {});
     directory.closeUnstartedLogs();
 
     DamagedLog log = DamagedLog.examine(directory, NodeFiles.SMALL, found.snapshot());

@@ -27,6 +27,7 @@ import raftkv.raft.NodeId;
 import raftkv.raft.RaftConfig;
 import raftkv.server.runtime.MachineRandom;
 import raftkv.state.KvStateMachine;
+import raftkv.ports.LimitBook;
 import raftkv.tls.ClusterSecret;
 import raftkv.tls.NodeCertificate;
 import raftkv.tls.TlsFault;
@@ -204,7 +205,10 @@ final class NodeSettings {
 
   /** Creates the state machine, whose history takes a sixteenth of the heap at level 2. */
   static KvStateMachine machine(long heapBytes) {
-    long historyBytes = MemoryPlan.minHistory(heapBytes);
-    return new KvStateMachine(FormatLevel.NEWEST.number(), historyBytes);
+    return new KvStateMachine(
+        FormatLevel.SERVED.number(),
+        FormatLevel.NEWEST.number(),
+        MemoryPlan.minHistory(heapBytes),
+        LimitBook.MIN_BYTES_ON_FULL_DISK);
   }
 }

@@ -43,7 +43,7 @@ final class AgedCopy {
   private static final int HEADER_BYTES = 52;
   private static final int MERGED = 2;
 
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine = KvStateMachine.empty();
   private final Path directory;
 
   private AgedCopy(Path directory) {

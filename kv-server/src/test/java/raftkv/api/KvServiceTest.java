@@ -48,7 +48,7 @@ class KvServiceTest {
 
   private final ScriptedRequests requests = new ScriptedRequests();
   private final TestLoop loop = new TestLoop();
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine = KvStateMachine.empty();
   private final Deque<Runnable> worker = new ArrayDeque<>();
   private final RequestLayer.Limits limits =
       RequestLayer.Limits.of(1 << 30, 1 << 20).withReadWorkPerTurn(640);

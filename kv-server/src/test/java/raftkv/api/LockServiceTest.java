@@ -41,7 +41,7 @@ class LockServiceTest {
 
   private final VirtualTime time = new VirtualTime();
   private final EventLoop loop = time.new Loop();
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine = KvStateMachine.empty();
   private final ScriptedRequests requests = new ScriptedRequests();
 
   /** What is applied here directly reaches the service only at the next {@link #settle}. */

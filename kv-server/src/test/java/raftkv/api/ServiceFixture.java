@@ -66,7 +66,7 @@ final class ServiceFixture implements AutoCloseable {
   final Map<NodeId, String> advertised = new TreeMap<>();
   final ScriptedRequests requests = new ScriptedRequests();
   final TestLoop loop = new TestLoop();
-  final KvStateMachine machine = new KvStateMachine();
+  final KvStateMachine machine = KvStateMachine.empty();
   final OutboundBudget budget;
   final TimeMarks timeMarks = new TimeMarks(List.of(), new TimeMarksTest.Saved(), () -> 1_000);
   private final Map<String, Function<Refusal, StatusRuntimeException>> wordings = new HashMap<>();

@@ -64,7 +64,7 @@ final class ClusterSettingsTest {
 
   private void check(String options, LogEntry... entries) {
     ServerConfig given = MemberOptionsTest.config("--id 1 --port 9001 " + options);
-    ClusterSettings.check(new KvStateMachine(), List.of(entries), given, warnings::add);
+    ClusterSettings.check(KvStateMachine.empty(), List.of(entries), given, warnings::add);
   }
 
   private static LogEntry founding() {
@@ -99,7 +99,7 @@ final class ClusterSettingsTest {
           new EntryCodec().encode(new LogPosition(1, 1), EntryKind.SETTINGS, Bytes.wrap(newer));
 
       assertThatThrownBy(() ->
-              ClusterSettings.check(new KvStateMachine(), List.of(entry), config, warnings::add))
+              ClusterSettings.check(KvStateMachine.empty(), List.of(entry), config, warnings::add))
           .isInstanceOfSatisfying(
               StorageFailure.class,
               failure -> assertThat(failure.exitCode()).isEqualTo(ExitCode.NEWER_FORMAT))

@@ -56,7 +56,7 @@ final class ModelCluster {
   static ModelCluster founded() {
     return new ModelCluster(
         () -> {
-          KvStateMachine machine = new KvStateMachine();
+          KvStateMachine machine = KvStateMachine.empty();
           List<Settings.Member> members = List.of(new Settings.Member(NODE, DATA));
           Settings settings =
               new Settings(new ClusterId(7, 1), members, KvLimits.DEFAULTS.encode());

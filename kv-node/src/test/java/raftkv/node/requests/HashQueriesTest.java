@@ -41,7 +41,7 @@ class HashQueriesTest {
           null,
           () -> 0,
           () -> {});
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine = KvStateMachine.empty();
   private final HashQueries desk =
       new HashQueries(context, machine, new HashRing(0), new IndexWaiters());
 

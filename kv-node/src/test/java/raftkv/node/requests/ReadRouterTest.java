@@ -41,7 +41,7 @@ class ReadRouterTest {
   private final RaftNode raft = node();
   private final NodeContext context =
       new NodeContext(NodeConfig.of(config()), raft, 0, null, () -> this.now, () -> {});
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine = KvStateMachine.empty();
   private final ReadRouter desk = new ReadRouter(context, machine, new IndexWaiters());
   private long now;
 

@@ -77,7 +77,7 @@ final class FileSnapshotStoreTest {
     assertThat(file.meta().lastIncluded().index()).isEqualTo(500);
     assertThat(file.meta().lastIncluded().term()).isEqualTo(StoredStates.TERM);
     assertThat(file.meta().membership()).isEqualTo(state.machine.membership());
-    KvStateMachine restored = new KvStateMachine();
+    KvStateMachine restored = KvStateMachine.empty();
     restored.restore(Objects.requireNonNull(again.found.image()));
     assertThat(restored.hash()).isEqualTo(state.machine.hash()).isEqualTo(file.hash());
   }

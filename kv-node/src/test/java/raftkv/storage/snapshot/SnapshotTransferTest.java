@@ -38,7 +38,7 @@ final class SnapshotTransferTest {
 
       assertThat(received).isInstanceOf(Received.Durable.class);
       Received.Durable durable = (Received.Durable) received;
-      KvStateMachine restored = new KvStateMachine();
+      KvStateMachine restored = KvStateMachine.empty();
       restored.restore(node.load(durable.file()));
       assertThat(durable.file()).isEqualTo(file).isEqualTo(node.store.newest());
       assertThat(restored.hash()).isEqualTo(file.hash()).isEqualTo(restored.recomputeHash());

@@ -24,7 +24,7 @@ public final class StoredStates {
   static final ClusterId CLUSTER = new ClusterId(7, 9);
   static final long TERM = 3;
 
-  public final KvStateMachine machine = new KvStateMachine();
+  public final KvStateMachine machine = KvStateMachine.empty();
 
   private StoredStates() {
     List<Settings.Member> members = new ArrayList<>();
@@ -55,7 +55,7 @@ public final class StoredStates {
   }
 
   public static FileSnapshotStore.Readers readers() {
-    KvStateMachine any = new KvStateMachine();
+    KvStateMachine any = KvStateMachine.empty();
     return new FileSnapshotStore.Readers(any::reader, any::checker);
   }
 

@@ -81,7 +81,7 @@ final class SizingTableTest {
           StateFormat.estimateBytes(indexBytes() + historyHeap(heap), keys, changes(heap));
       long wal = 2 * SnapshotPolicy.DEFAULT.checkpointFileBytes(checkpoint, LAST_RANK);
       long free = diskBytes - 2 * checkpoint - wal - valueFileBytes() - NODE_LOG_BYTES;
-      KvStateMachine state = new KvStateMachine();
+      KvStateMachine state = KvStateMachine.empty();
       long sessions = state.maxSessionBytes() + ModelLimits.withHistory(0).maxLargeAnswerBytes();
       long margin =
           DiskBudget.margin(diskBytes, checkpoint + liveValueBytes(), sessions, FILE_BYTES);

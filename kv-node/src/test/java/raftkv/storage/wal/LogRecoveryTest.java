@@ -270,7 +270,7 @@ final class LogRecoveryTest {
 
     try (DataDirectory directory = DataDirectory.open(disk, WalFixture.NODE, warning -> {})) {
       DirectoryRecovery found =
-          DirectoryRecovery.read(directory, CONFIG, new KvStateMachine(), warning -> {});
+          DirectoryRecovery.read(directory, CONFIG, KvStateMachine.empty(), warning -> {});
 
       assertThat(found).isInstanceOf(DirectoryRecovery.Damaged.class);
       assertThat(disk.openFiles()).isZero();

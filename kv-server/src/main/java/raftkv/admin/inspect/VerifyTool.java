@@ -330,7 +330,7 @@ public record VerifyTool(
     SnapshotDump.dump(
         files,
         name,
-        new KvStateMachine().checker(),
+        KvStateMachine.empty().checker(),
         line -> {
           boolean part = line.kind().equals("chunk") || MembershipDump.KINDS.contains(line.kind());
           if (!part && !line.kind().equals("footer")) {
@@ -350,7 +350,7 @@ public record VerifyTool(
     try (DataDirectory opened =
         DataDirectory.open(disk, owner.node(), line -> warn(printer, "identity", line))) {
       progress.begin("loading the index", 0);
-      KvStateMachine machine = new KvStateMachine();
+      KvStateMachine machine = KvStateMachine.empty();
       DirectoryRecovery contents =
           DirectoryRecovery.read(
               opened,

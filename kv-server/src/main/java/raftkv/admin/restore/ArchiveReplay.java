@@ -40,7 +40,7 @@ final class ArchiveReplay implements AutoCloseable {
   /** This much log can change a few thousand keys. */
   private static final long MAX_BYTES_PAST_TARGET = 256 << 10;
 
-  private final KvStateMachine machine = new KvStateMachine();
+  private final KvStateMachine machine = KvStateMachine.empty();
   private final Chain chain;
   private final Progress progress;
   private final long target;

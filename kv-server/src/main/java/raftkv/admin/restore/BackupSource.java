@@ -37,7 +37,7 @@ public record BackupSource(
   static BackupSource read(Path source, Progress progress) throws IOException {
     BackupFile.Contents contents =
         verify(source, progress, KvStateReader.indexing(value -> DROPPED));
-    KvStateMachine machine = new KvStateMachine();
+    KvStateMachine machine = KvStateMachine.empty();
     machine.restore(contents.image());
     Path file = source.toAbsolutePath();
     return new BackupSource(

@@ -43,7 +43,7 @@ public final class DirectorySource implements RestoreSource {
 
   private DirectorySource(
       DataDirectory directory, @Nullable LogSalvage corrections, Consumer<String> notes) {
-    KvStateMachine machine = new KvStateMachine();
+    KvStateMachine machine = KvStateMachine.empty();
     this.directory = directory;
     this.contents = DirectoryRecovery.read(directory, WalConfig.DEFAULT, machine, notes);
     this.replay = new Replay(directory.values(), machine, contents.snapshot(), corrections != null);

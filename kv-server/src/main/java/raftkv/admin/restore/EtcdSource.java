@@ -45,7 +45,7 @@ public record EtcdSource(
     try {
       EtcdSnapshot snapshot = new EtcdSnapshot(file);
       return new EtcdSource(
-          new KvStateMachine(), file, snapshot, snapshot.read(options, progress::begin, notes));
+          KvStateMachine.empty(), file, snapshot, snapshot.read(options, progress::begin, notes));
     } catch (IOException | RuntimeException failure) {
       QuietCleanup.close(file);
       throw failure;

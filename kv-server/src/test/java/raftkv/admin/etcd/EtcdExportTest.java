@@ -45,7 +45,7 @@ final class EtcdExportTest {
     KvValue value = KvValue.bytes(new byte[entryBytes - key.length()]);
     List<KvEntry> entries = List.of(KvEntry.of(key, value, new KvEntry.Versions(1, 1, 1)));
     Membership.Named member = new Membership.Named(new NodeId(1), new Incarnation(1, 1), false);
-    KvStateMachine machine = new KvStateMachine();
+    KvStateMachine machine = KvStateMachine.empty();
     machine.restore(
         NewBeginning.imported(entries, List.of(), AuthState.NONE)
             .at(2, new Membership(new ClusterId(7, 9), List.of(member))));

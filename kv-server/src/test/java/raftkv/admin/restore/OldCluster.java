@@ -48,7 +48,7 @@ import raftkv.storage.snapshot.BackupBytes;
 final class OldCluster {
   static final long TERM = 2;
 
-  final KvStateMachine machine = new KvStateMachine();
+  final KvStateMachine machine = KvStateMachine.empty();
 
   /** The time of the last mark. Each segment takes a second. */
   Instant now = Instant.parse("2026-12-26T14:00:00Z");

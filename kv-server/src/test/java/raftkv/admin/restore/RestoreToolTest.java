@@ -349,7 +349,7 @@ final class RestoreToolTest {
     }
     ExitCode code = ExitCode.CLEAN;
     try {
-      BackupFile.read(memory, "damaged", new KvStateMachine().reader());
+      BackupFile.read(memory, "damaged", KvStateMachine.empty().reader());
     } catch (StorageFailure refused) {
       code = refused.exitCode();
     }
@@ -389,7 +389,7 @@ final class RestoreToolTest {
   private DurableState start(int id) {
     try (DataDirectory opened =
         DataDirectory.open(FileDisk.open(directory(id)), new NodeId(id), line -> {})) {
-      return NodeFiles.intact(opened, WalConfig.DEFAULT, new KvStateMachine(), line -> {})
+      return NodeFiles.intact(opened, WalConfig.DEFAULT, KvStateMachine.empty(), line -> {})
           .durable();
     }
   }

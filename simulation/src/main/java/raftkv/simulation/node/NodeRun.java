@@ -157,7 +157,7 @@ final class NodeRun implements Platform, Platform.Host, Instrumentation {
 
   @Override
   public KvStateMachine newMachine() {
-    return new KvStateMachine(1, 0, environment.tuning().historyFloorBytes());
+    return new KvStateMachine(1, 1, 0, environment.tuning().historyFloorBytes());
   }
 
   /** Each phase gets new links, and keeps the threads. */
