@@ -3,11 +3,8 @@ package raftkv.storage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
-import raftkv.errors.DirectoryNotForced;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 
@@ -16,15 +13,14 @@ import raftkv.ports.DiskFile;
  * write fails after three quarters of its sectors, as on a full file system with copy on write.
  * Forces succeed.
  */
-public final class ShortageDisk implements Disk {
+public final class ShortageDisk extends ForwardingDisk {
   private static final int SECTOR = 512;
 
-  private final Disk disk;
   private final Set<String> refused = new HashSet<>();
   private boolean scarce;
 
   public ShortageDisk(Disk disk) {
-    this.disk = disk;
+    super(disk);
   }
 
   /** Wraps only the first disk; later ones are returned as they are. */
@@ -47,21 +43,11 @@ public final class ShortageDisk implements Disk {
   }
 
   @Override
-  public List<String> list() throws IOException {
-    return disk.list();
-  }
-
-  @Override
-  public boolean exists(String name) throws IOException {
-    return disk.exists(name);
-  }
-
-  @Override
   public DiskFile create(String name) throws IOException {
     if (refuses("create " + name)) {
       throw new IOException("Too many open files in system");
     }
-    return new Scarce(name, disk.create(name));
+    return new Scarce(name, super.create(name));
   }
 
   @Override
@@ -69,7 +55,12 @@ public final class ShortageDisk implements Disk {
     if (refuses("open " + name)) {
       throw new IOException("Too many open files");
     }
-    return new Scarce(name, disk.open(name));
+    return new Scarce(name, super.open(name));
+  }
+
+  @Override
+  public DiskFile openDirect(String name) throws IOException {
+    return open(name);
   }
 
   @Override
@@ -77,7 +68,7 @@ public final class ShortageDisk implements Disk {
     if (refuses("rename " + from)) {
       throw new IOException("Disk quota exceeded");
     }
-    disk.rename(from, to);
+    super.rename(from, to);
   }
 
   @Override
@@ -85,73 +76,27 @@ public final class ShortageDisk implements Disk {
     if (refuses("delete " + name)) {
       throw new IOException("No space left on device");
     }
-    disk.delete(name);
+    super.delete(name);
   }
 
-  @Override
-  public void forceDirectory() throws DirectoryNotForced {
-    disk.forceDirectory();
-  }
-
-  @Override
-  public @Nullable Lock tryLock(String name) throws IOException {
-    return disk.tryLock(name);
-  }
-
-  @Override
-  public long volumeBytes() {
-    return disk.volumeBytes();
-  }
-
-  @Override
-  public long freeSpaceBytes() {
-    return disk.freeSpaceBytes();
-  }
-
-  @Override
-  public String describe(String name) {
-    return disk.describe(name);
-  }
-
-  private final class Scarce implements DiskFile {
+  private final class Scarce extends ForwardingFile {
     private final String name;
-    private final DiskFile file;
 
     Scarce(String name, DiskFile file) {
+      super(file);
       this.name = name;
-      this.file = file;
     }
 
     @Override
     public void write(ByteBuffer[] buffers, long offset) throws IOException {
       if (!refuses("write " + name + " " + offset)) {
-        file.write(buffers, offset);
+        super.write(buffers, offset);
         return;
       }
       ByteBuffer first = buffers[0];
       first.limit(first.position() + first.remaining() / 4 * 3 / SECTOR * SECTOR);
-      file.write(new ByteBuffer[] {first}, offset);
+      super.write(new ByteBuffer[] {first}, offset);
       throw new IOException("No space left on device");
-    }
-
-    @Override
-    public int read(ByteBuffer target, long offset) throws IOException {
-      return file.read(target, offset);
-    }
-
-    @Override
-    public void force() throws IOException {
-      file.force();
-    }
-
-    @Override
-    public long sizeBytes() throws IOException {
-      return file.sizeBytes();
-    }
-
-    @Override
-    public void close() throws IOException {
-      file.close();
     }
   }
 }

@@ -2,8 +2,6 @@ package raftkv.storage;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import raftkv.errors.DirectoryNotForced;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
@@ -14,15 +12,14 @@ import raftkv.ports.DiskFile;
  * {@code name} with such a pattern, which is the force of the directory after a file gets such a
  * name. {@code zero} is a write of zeros into a finished segment.
  */
-public final class SkippedCallDisk implements Disk {
-  private final Disk disk;
+public final class SkippedCallDisk extends ForwardingDisk {
   private final String forgotten;
 
   /** The last rename is one whose force of the directory is ignored. */
   private boolean namedJustNow;
 
   public SkippedCallDisk(Disk disk, String forgotten) {
-    this.disk = disk;
+    super(disk);
     this.forgotten = forgotten;
   }
 
@@ -38,78 +35,47 @@ public final class SkippedCallDisk implements Disk {
   }
 
   @Override
-  public List<String> list() throws IOException {
-    return disk.list();
-  }
-
-  @Override
-  public boolean exists(String name) throws IOException {
-    return disk.exists(name);
-  }
-
-  @Override
   public DiskFile create(String name) throws IOException {
-    return new Forgetful(name, disk.create(name));
+    return new Forgetful(name, super.create(name));
   }
 
   @Override
   public DiskFile open(String name) throws IOException {
-    return new Forgetful(name, disk.open(name));
+    return new Forgetful(name, super.open(name));
   }
 
   @Override
   public void rename(String from, String to) throws IOException {
-    disk.rename(from, to);
+    super.rename(from, to);
     namedJustNow = forgets("name", to);
   }
 
   @Override
   public void delete(String name) throws IOException {
-    disk.delete(name);
+    super.delete(name);
     namedJustNow = false;
   }
 
   @Override
   public void forceDirectory() throws DirectoryNotForced {
     if (!namedJustNow && !forgets("force", "directory")) {
-      disk.forceDirectory();
+      super.forceDirectory();
     }
     namedJustNow = false;
   }
 
-  @Override
-  public @Nullable Lock tryLock(String name) throws IOException {
-    return disk.tryLock(name);
-  }
-
-  @Override
-  public long volumeBytes() {
-    return disk.volumeBytes();
-  }
-
-  @Override
-  public long freeSpaceBytes() {
-    return disk.freeSpaceBytes();
-  }
-
-  @Override
-  public String describe(String name) {
-    return disk.describe(name);
-  }
-
-  private final class Forgetful implements DiskFile {
+  private final class Forgetful extends ForwardingFile {
     private final String name;
-    private final DiskFile file;
 
     Forgetful(String name, DiskFile file) {
+      super(file);
       this.name = name;
-      this.file = file;
     }
 
     @Override
     public void write(ByteBuffer[] buffers, long offset) throws IOException {
       if (!forgets("zero", name) || !isZero(buffers)) {
-        file.write(buffers, offset);
+        super.write(buffers, offset);
       }
     }
 
@@ -125,25 +91,10 @@ public final class SkippedCallDisk implements Disk {
     }
 
     @Override
-    public int read(ByteBuffer target, long offset) throws IOException {
-      return file.read(target, offset);
-    }
-
-    @Override
     public void force() throws IOException {
       if (!forgets("force", name)) {
-        file.force();
+        super.force();
       }
-    }
-
-    @Override
-    public long sizeBytes() throws IOException {
-      return file.sizeBytes();
-    }
-
-    @Override
-    public void close() throws IOException {
-      file.close();
     }
   }
 }
