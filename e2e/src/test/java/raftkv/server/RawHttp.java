@@ -7,24 +7,38 @@ import com.google.gson.JsonParser;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import raftkv.address.NodeAddress;
 
 /** An HTTP/1.1 client that sends any header, shows chunks, and reads only when asked to. */
-final class RawHttp implements AutoCloseable {
+public final class RawHttp implements AutoCloseable {
+  private static final int TIMEOUT_MILLIS = 120_000;
+  private static final String LENGTH = "Content-Length: ";
 
   private final Socket socket;
   private final InputStream in;
 
   /** A response. The body of a stream is its chunks, joined. */
-  record Response(int status, List<String> headers, String body) {
-    JsonObject json() {
+  public record Response(int status, List<String> headers, String body) {
+    public JsonObject json() {
       return JsonParser.parseString(body).getAsJsonObject();
     }
+  }
+
+  /** Receives the pieces of a body. */
+  public interface Pieces {
+    void accept(String piece) throws IOException;
+  }
+
+  /** Connects to {@code host:port}. */
+  public RawHttp(String endpoint) throws IOException {
+    this(new Socket(NodeAddress.parse(endpoint).host(), NodeAddress.parse(endpoint).port()));
   }
 
   RawHttp(int port) throws IOException {
@@ -33,11 +47,12 @@ final class RawHttp implements AutoCloseable {
 
   RawHttp(Socket socket) throws IOException {
     this.socket = socket;
-    socket.setSoTimeout(60_000);
+    socket.setTcpNoDelay(true);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
     this.in = new BufferedInputStream(socket.getInputStream());
   }
 
-  Response post(String path, String body, String... headers) throws IOException {
+  public Response post(String path, String body, String... headers) throws IOException {
     return send("POST " + path, body, headers).response();
   }
 
@@ -45,7 +60,12 @@ final class RawHttp implements AutoCloseable {
     return send("GET " + path, "", headers).response();
   }
 
-  RawHttp send(String methodAndPath, String body, String... headers) throws IOException {
+  public RawHttp send(String methodAndPath, String body, String... headers) throws IOException {
+    return send(request(methodAndPath, body, headers));
+  }
+
+  /** Returns the text of a request. */
+  public static String request(String methodAndPath, String body, String... headers) {
     StringBuilder request = new StringBuilder(methodAndPath).append(" HTTP/1.1\r\n");
     if (Stream.of(headers).noneMatch(header -> header.startsWith("Host:"))) {
       request.append("Host: localhost\r\n");
@@ -53,13 +73,12 @@ final class RawHttp implements AutoCloseable {
     for (String header : headers) {
       request.append(header).append("\r\n");
     }
-    request.append("Content-Length: ").append(body.getBytes(StandardCharsets.UTF_8).length);
-    request.append("\r\n\r\n").append(body);
-    return send(request.toString());
+    request.append(LENGTH).append(body.getBytes(StandardCharsets.UTF_8).length);
+    return request.append("\r\n\r\n").append(body).toString();
   }
 
   /** Sends any part of a request. */
-  RawHttp send(String text) throws IOException {
+  public RawHttp send(String text) throws IOException {
     socket.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
     return this;
   }
@@ -71,27 +90,32 @@ final class RawHttp implements AutoCloseable {
   }
 
   /** Waits for the next byte, and returns whether the connection was closed instead. */
-  boolean isClosedByServer() throws IOException {
+  public boolean isClosedByServer() throws IOException {
     return in.read() < 0;
   }
 
-  Response response() throws IOException {
+  public Response response() throws IOException {
     Response head = head();
     StringBuilder body = new StringBuilder();
-    for (String header : head.headers()) {
-      if (header.startsWith("Content-Length: ")) {
-        body.append(text(Integer.parseInt(header.substring("Content-Length: ".length()))));
-      } else if (header.equals("Transfer-Encoding: chunked")) {
-        for (String chunk = chunk(); !chunk.isEmpty(); chunk = chunk()) {
-          body.append(chunk);
-        }
-      }
-    }
+    readBody(head, body::append);
     return new Response(head.status(), head.headers(), body.toString());
   }
 
+  /** Passes on each chunk as it arrives, or a body without chunks as a whole. */
+  public void readBody(Response head, Pieces pieces) throws IOException {
+    for (String header : head.headers()) {
+      if (header.startsWith(LENGTH)) {
+        pieces.accept(text(Integer.parseInt(header.substring(LENGTH.length()))));
+      } else if (header.equals("Transfer-Encoding: chunked")) {
+        for (String chunk = chunk(); !chunk.isEmpty(); chunk = chunk()) {
+          pieces.accept(chunk);
+        }
+      }
+    }
+  }
+
   /** Reads a response up to its body. */
-  Response head() throws IOException {
+  public Response head() throws IOException {
     int status = Integer.parseInt(line().substring(9, 12));
     List<String> headers = new ArrayList<>();
     for (String header = line(); !header.isEmpty(); header = line()) {
@@ -103,7 +127,10 @@ final class RawHttp implements AutoCloseable {
   /** Reads one chunk; the last one is empty. */
   String chunk() throws IOException {
     String chunk = text(Integer.parseInt(line(), 16));
-    assertThat(line()).isEmpty();
+    // etcd sends trailers after the last chunk.
+    for (String rest = line(); !rest.isEmpty(); rest = line()) {
+      assertThat(chunk).as("a chunk before '%s'", rest).isEmpty();
+    }
     return chunk;
   }
 
@@ -123,7 +150,11 @@ final class RawHttp implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
-    socket.close();
+  public void close() {
+    try {
+      socket.close();
+    } catch (IOException failure) {
+      throw new UncheckedIOException(failure);
+    }
   }
 }

@@ -27,7 +27,7 @@ import raftkv.state.model.KvValue;
 import raftkv.state.model.Principal;
 import raftkv.state.model.Put;
 import raftkv.state.model.RaiseLevel;
-import raftkv.storage.snapshot.BaseBytes;
+import raftkv.storage.snapshot.BackupBytes;
 
 /** A cluster's log with its true times. The real state machine supplies the hashes and bases. */
 final class ModelCluster {
@@ -149,6 +149,6 @@ final class ModelCluster {
   }
 
   byte[] backup() {
-    return BaseBytes.of(machine.captureState(), TERM);
+    return BackupBytes.of(machine.captureState(), TERM);
   }
 }

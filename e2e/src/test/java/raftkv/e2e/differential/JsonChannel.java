@@ -15,13 +15,13 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.Status;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import raftkv.e2e.cluster.HttpSocket;
+import raftkv.server.RawHttp;
 
 /**
  * Makes gRPC calls as requests to etcd's JSON gateway, with protobuf's own JSON mapping. A call has
@@ -33,7 +33,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
   private static final Set<String> ENDLESS = Set.of("Watch", "Observe");
 
   private final String address;
-  private final Queue<HttpSocket> idle = new ConcurrentLinkedQueue<>();
+  private final Queue<RawHttp> idle = new ConcurrentLinkedQueue<>();
 
   JsonChannel(String address) {
     this.address = address;
@@ -51,7 +51,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
 
   @Override
   public void close() {
-    idle.forEach(HttpSocket::close);
+    idle.forEach(RawHttp::close);
   }
 
   private static String pathOf(MethodDescriptor<?, ?> method) {
@@ -76,7 +76,7 @@ final class JsonChannel extends Channel implements AutoCloseable {
     private final Context context = Context.current();
     private Listener<A> listener;
     private String[] headers;
-    private HttpSocket socket;
+    private RawHttp socket;
 
     Call(MethodDescriptor<Q, A> method) {
       this.method = method;
@@ -92,9 +92,9 @@ final class JsonChannel extends Channel implements AutoCloseable {
     @Override
     public void sendMessage(Q request) {
       try {
-        HttpSocket reused = idle.poll();
-        socket = reused == null ? new HttpSocket(address) : reused;
-        socket.send(HttpSocket.request(pathOf(method), PRINTER.print((Message) request), headers));
+        RawHttp reused = idle.poll();
+        socket = reused == null ? new RawHttp(address) : reused;
+        socket.send("POST " + pathOf(method), PRINTER.print((Message) request), headers);
       } catch (IOException failure) {
         listener.onClose(Status.UNAVAILABLE.withCause(failure), new Metadata());
         return;
@@ -123,17 +123,19 @@ final class JsonChannel extends Channel implements AutoCloseable {
 
     /** Unary responses are one JSON object, and streams one per line. */
     private Status receive() throws IOException {
-      int httpStatus = socket.status();
-      Status status = Status.OK;
+      RawHttp.Response head = socket.head();
+      AtomicReference<Status> last = new AtomicReference<>(Status.OK);
       StringBuilder text = new StringBuilder();
-      for (byte[] piece = socket.piece(); piece.length > 0; piece = socket.piece()) {
-        text.append(new String(piece, StandardCharsets.UTF_8));
-        for (int end = text.indexOf("\n"); end >= 0; end = text.indexOf("\n")) {
-          status = deliver(text.substring(0, end), httpStatus);
-          text.delete(0, end + 1);
-        }
-      }
-      return text.isEmpty() ? status : deliver(text.toString(), httpStatus);
+      socket.readBody(
+          head,
+          piece -> {
+            text.append(piece);
+            for (int end = text.indexOf("\n"); end >= 0; end = text.indexOf("\n")) {
+              last.set(deliver(text.substring(0, end), head.status()));
+              text.delete(0, end + 1);
+            }
+          });
+      return text.isEmpty() ? last.get() : deliver(text.toString(), head.status());
     }
 
     private Status deliver(String line, int httpStatus) throws InvalidProtocolBufferException {

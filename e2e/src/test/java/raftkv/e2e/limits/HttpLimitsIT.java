@@ -1,7 +1,6 @@
 package raftkv.e2e.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static raftkv.e2e.cluster.HttpSocket.request;
 import static raftkv.e2e.cluster.Waiting.eventually;
 import static raftkv.e2e.limits.MonitoredCluster.DATA;
 
@@ -20,8 +19,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import raftkv.bench.pressure.Api;
 import raftkv.bench.pressure.Bulk;
 import raftkv.bench.pressure.Connection;
-import raftkv.e2e.cluster.HttpSocket;
-import raftkv.e2e.cluster.HttpSocket.Response;
+import raftkv.server.RawHttp;
+import raftkv.server.RawHttp.Response;
 
 /**
  * The limits of HTTP on a follower's {@code --port}, with capped memory. {@code HttpServerTest}
@@ -76,7 +75,7 @@ class HttpLimitsIT {
     int waiters = 16;
     List<Long> leases = Bulk.grant(node, waiters + 1, Duration.ofHours(1));
     assertThat(http().post("/v3/lock/lock", lock(leases.get(waiters))).status()).isEqualTo(200);
-    List<HttpSocket> waiting = new ArrayList<>();
+    List<RawHttp> waiting = new ArrayList<>();
     for (long lease : leases.subList(0, waiters)) {
       String body = padded(lock(lease), MAX_BUFFERED_BYTES / waiters);
       waiting.add(http().send(request("/v3/lock/lock", body)));
@@ -86,7 +85,7 @@ class HttpLimitsIT {
     assertThat(statusOf(request(RANGE, padded(ONE_KEY, SMALL_BODY_BYTES)))).isEqualTo(200);
     assertThat(statusOf(request(RANGE, padded(ONE_KEY, SMALL_BODY_BYTES + 1)))).isEqualTo(429);
 
-    waiting.forEach(HttpSocket::close);
+    waiting.forEach(RawHttp::close);
     eventually("the buffers are released")
         .until(() -> statusOf(request(RANGE, padded(ONE_KEY, MAX_BODY_BYTES))) == 200);
   }
@@ -107,23 +106,23 @@ class HttpLimitsIT {
 
   @Test
   void pipelinedAndAmbiguousRequestsAreNotExecuted() throws IOException {
-    HttpSocket pipelined = http().send(put(0, "1") + put(1, "1"));
-    HttpSocket ambiguous =
+    RawHttp pipelined = http().send(put(0, "1") + put(1, "1"));
+    RawHttp ambiguous =
         http().send(request(RANGE, "0\r\n\r\n" + put(2, "1"), "Transfer-Encoding: chunked"));
 
     assertThat(pipelined.response().status()).isEqualTo(200);
     assertThat(ambiguous.response().status()).isEqualTo(400);
-    assertThat(pipelined.awaitEnd()).isTrue();
-    assertThat(ambiguous.awaitEnd()).isTrue();
+    assertThat(pipelined.isClosedByServer()).isTrue();
+    assertThat(ambiguous.isClosedByServer()).isTrue();
     assertThat(CLUSTER.connect(Api.KV).list(DATA).join()).isEqualTo(1);
   }
 
   @Test
   void stalledRequestsEndAtTheTimeLimitButIdleConnectionsStay() throws IOException {
-    HttpSocket idle = http();
+    RawHttp idle = http();
     idle.post(RANGE, ONE_KEY);
-    List<HttpSocket> silent = new ArrayList<>();
-    List<HttpSocket> stalled = new ArrayList<>();
+    List<RawHttp> silent = new ArrayList<>();
+    List<RawHttp> stalled = new ArrayList<>();
     long start = System.nanoTime();
     for (int i = 0; i < 300; i++) {
       silent.add(http().send("PRI".substring(i % 4)));
@@ -133,7 +132,7 @@ class HttpLimitsIT {
     for (int i = 0; i < stalled.size(); i++) {
       assertThat(stalled.get(i).response().status()).isEqualTo(408);
       assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(RECEIVE);
-      assertThat(silent.get(i).awaitEnd()).isTrue();
+      assertThat(silent.get(i).isClosedByServer()).isTrue();
     }
     assertThat(idle.post(RANGE, ONE_KEY).status()).isEqualTo(200);
   }
@@ -169,12 +168,16 @@ class HttpLimitsIT {
 
   /** Waits for the response on a new connection. */
   private static int statusOf(String request) throws IOException {
-    try (HttpSocket connection = http()) {
+    try (RawHttp connection = http()) {
       return connection.send(request).response().status();
     }
   }
 
-  private static HttpSocket http() throws IOException {
+  private static String request(String path, String body, String... headers) {
+    return RawHttp.request("POST " + path, body, headers);
+  }
+
+  private static RawHttp http() throws IOException {
     return CLUSTER.connectHttp(CLUSTER.follower());
   }
 

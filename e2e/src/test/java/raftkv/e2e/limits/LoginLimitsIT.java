@@ -9,8 +9,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import raftkv.e2e.cluster.HttpSocket;
-import raftkv.e2e.cluster.HttpSocket.Response;
+import raftkv.server.RawHttp;
+import raftkv.server.RawHttp.Response;
 
 /** Many logins on the leader at once. Each costs as much processor time as thousands of puts. */
 @Tag("long")
@@ -37,7 +37,7 @@ class LoginLimitsIT {
         Simultaneously.call(
             CLIENTS,
             client -> {
-              HttpSocket http = leader();
+              RawHttp http = leader();
               Response response = logInPatiently(http, login(client % USERS, "right"));
               assertThat(response.status()).as(response.body()).isEqualTo(200);
               String token = response.json().get("token").getAsString();
@@ -76,7 +76,7 @@ class LoginLimitsIT {
     }
   }
 
-  private static Response logInPatiently(HttpSocket http, String login) {
+  private static Response logInPatiently(RawHttp http, String login) {
     return await()
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
@@ -87,7 +87,7 @@ class LoginLimitsIT {
             response -> response.status() != TOO_MANY_REQUESTS);
   }
 
-  private static HttpSocket leader() throws IOException {
+  private static RawHttp leader() throws IOException {
     return CLUSTER.connectHttp(CLUSTER.leader());
   }
 

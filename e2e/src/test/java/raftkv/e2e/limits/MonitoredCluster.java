@@ -22,7 +22,7 @@ import raftkv.bench.pressure.Connection;
 import raftkv.bench.pressure.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
-import raftkv.e2e.cluster.HttpSocket;
+import raftkv.server.RawHttp;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.proto.kv.v1.AdjustableLimits;
@@ -51,7 +51,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   private final boolean hasUsers;
   private final Map<String, String> environment;
   private final List<Connection> connections = new ArrayList<>();
-  private final List<HttpSocket> sockets = new CopyOnWriteArrayList<>();
+  private final List<RawHttp> sockets = new CopyOnWriteArrayList<>();
   private final List<SmallClient> bystanders = new ArrayList<>();
   private @Nullable Cluster cluster;
   private int leaderId;
@@ -116,8 +116,8 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
   }
 
   /** Opens an HTTP connection, which is closed after the test. Thread-safe. */
-  HttpSocket connectHttp(NodeProcess node) throws IOException {
-    HttpSocket socket = new HttpSocket(node.endpoint());
+  RawHttp connectHttp(NodeProcess node) throws IOException {
+    RawHttp socket = new RawHttp(node.endpoint());
     sockets.add(socket);
     return socket;
   }
@@ -161,7 +161,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
 
   private void enableAuthentication(Cluster running) throws IOException {
     String root = "{\"name\":\"root\",\"password\":\"" + ROOT_PASSWORD + "\"}";
-    HttpSocket http = connectHttp(running.awaitLeader());
+    RawHttp http = connectHttp(running.awaitLeader());
     succeed(http.post("/v3/auth/user/add", root));
     succeed(http.post("/v3/auth/user/grant", "{\"user\":\"root\",\"role\":\"root\"}"));
     succeed(http.post("/v3/auth/enable", ""));
@@ -169,7 +169,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
     running.useRoot(ROOT_PASSWORD);
   }
 
-  private static HttpSocket.Response succeed(HttpSocket.Response response) {
+  private static RawHttp.Response succeed(RawHttp.Response response) {
     assertThat(response.status()).as(response.body()).isEqualTo(200);
     return response;
   }
@@ -188,7 +188,7 @@ final class MonitoredCluster implements BeforeEachCallback, AfterEachCallback, A
       bystanders.clear();
       connections.forEach(Connection::close);
       connections.clear();
-      sockets.forEach(HttpSocket::close);
+      sockets.forEach(RawHttp::close);
       sockets.clear();
       if (!isReusable) {
         stop();
