@@ -12,6 +12,34 @@ import org.jspecify.annotations.Nullable;
  * Runs the Raft algorithm for one node: takes inputs, and returns a {@link Ready} that says what to
  * do. Used by one thread only.
  *
+ * <p>A node starts as a {@link Follower} without a leader. Its {@link Role} handles the inputs, and
+ * calls one of the {@code become} methods here to be replaced. These are all transitions. A
+ * pre-candidate is a {@link Candidate} that asks whether it would win, without raising its term.
+ *
+ * <pre>
+ * from           to             when
+ * follower       pre-candidate  its election timer expires, and it may lead. A broken link to the
+ *                               leader shortens that timer
+ * follower       candidate      its leader hands over with TimeoutNow
+ * follower       follower       it learns of this term's leader, or of a higher term
+ *
+ * pre-candidate  candidate      a majority would elect it
+ * pre-candidate  pre-candidate  its timer expires
+ * pre-candidate  leader         late votes complete the election that it has given up
+ * pre-candidate  follower       a majority refuses, it gives way to a rival, or it grants a vote
+ *
+ * candidate      leader         a majority has voted for it, and its own vote is durable
+ * candidate      pre-candidate  its timer expires
+ *
+ * either of them follower       it hears from this term's leader, or installs a snapshot
+ * leader         follower       no majority has responded for too long
+ * any other role follower       it sees a higher term, learns of its removal, or may no longer
+ *                               form a cluster
+ * </pre>
+ *
+ * <p>Only a new candidate creates a term; all others adopt theirs from a message. A leader that
+ * hands over stays leader until it sees its successor's term.
+ *
  * <p>A turn is: {@link #tick}, any number of inputs, {@link #expireTimers}, one {@link #takeReady}.
  * Acks and votes are computed when a Ready is taken, from the writes that {@link #persisted} has
  * reported. So the caller cannot send a promise that is not durable yet.

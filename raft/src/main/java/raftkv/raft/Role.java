@@ -4,19 +4,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The role of a node in its term. Each role has only the fields that it needs, so a follower cannot
- * have a leader's fields. Only {@link RaftNode} changes the role.
- *
- * <pre>
- *   from                  on                                          to
- *   Follower              timeout, or link to the leader lost         Candidate, PRE_VOTE
- *   Follower              TimeoutNow                                  Candidate, VOTE
- *   Candidate, PRE_VOTE   a majority would elect                      Candidate, VOTE
- *   Candidate, PRE_VOTE   a majority refuses, or a better one asks    Follower
- *   Candidate             timeout                                     Candidate, PRE_VOTE
- *   Candidate             a majority elects                           Leader
- *   Leader                no majority answers                         Follower
- *   any                   higher term, or a leader of this term       Follower
- * </pre>
+ * have a leader's fields. {@link RaftNode} lists the changes of role, and makes them.
  */
 abstract sealed class Role permits Follower, Candidate, Leader {
   final RaftNode node;

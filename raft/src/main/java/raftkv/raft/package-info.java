@@ -32,7 +32,7 @@
  *   Envelope          a message with sender, receiver and term
  *
  * Roles and rules
- *   Role              what all roles have, and the table of their changes
+ *   Role              what all roles have
  *   Follower          follows the leader of its term
  *   Candidate         asks for pre-votes, then for votes
  *   Leader            replicates, commits, confirms reads

@@ -24,9 +24,37 @@ import raftkv.state.store.CapturedTable;
 import raftkv.state.store.HashSum;
 
 /**
- * The sessions of all clients. They ensure that each request takes effect at most once and that
- * duplicates get the first answer (safety rules 4.1 to 4.7). Part of the replicated state: only
- * committed entries change it, and eviction follows the log order. Owned by the loop.
+ * The sessions of all clients, which make each request take effect at most once (safety rules 4.1
+ * to 4.7). Owned by the loop.
+ *
+ * <p>A client whose write gets no response cannot know whether it was applied, so it sends the
+ * write again, with the same client id and sequence number. Both copies may reach the log. {@link
+ * #answer} therefore runs when an entry is applied: it executes the first copy, stores the answer
+ * in the client's {@link Session}, and returns that answer for every later copy. {@link #cancel}
+ * instead seals a number, so that no copy can take effect any more.
+ *
+ * <p>Memory is limited, so something must be forgotten. What is forgotten must never make an old
+ * request look new. Each step therefore leaves a smaller record, from which a late copy is refused:
+ *
+ * <pre>
+ * forgotten    when                           what stays                   a late copy gets
+ * an answer    the answers exceed a budget    the completed request        ANSWER_FORGOTTEN
+ * a request    the client acknowledges it,    the session's floor          SEQ_NUM_TOO_OLD
+ *              or it leaves the window
+ * a session    there are too many sessions    evictedThrough, and its id   SESSION_EXPIRED
+ *                                             in a filter
+ * </pre>
+ *
+ * <p>Once a session has been evicted, an unknown id may be new or evicted. It opens a session only
+ * if it is provably new: its {@code session_start} is above {@code evictedThrough}, or it has none
+ * and is not in the {@link EvictedIds}.
+ *
+ * <p>The victim is the least recently used session of one of two rings. Sessions with a single
+ * write have a ring of their own, so that a loop of short-lived clients does not evict long-running
+ * ones.
+ *
+ * <p>All of this is replicated state. Only committed entries change it, its limits come from the
+ * log, and "recently" is a log index, so every replica forgets the same thing at the same entry.
  */
 public final class Sessions {
   /** The heap of a session, its slot, its client id and its places in table and ring. */
