@@ -32,10 +32,14 @@ begin_jobs() {
   trap 'exit 130' INT TERM HUP
 }
 
-run_jobs() {
-  # With echo as its shell, Make only lists the jobs.
+# list_jobs KIND_PATTERN MAKE_ARGUMENT...: prints the jobs that Make would run. With echo as its shell, it runs none.
+list_jobs() {
   # shellcheck disable=SC2016 # Make expands it
-  wanted+=$(make -f .ci/jobs.mk SHELL=echo '.SHELLFLAGS=job: $@' "$@" | awk '$1 == "job:" {printf " %s", $2}')
+  make -f .ci/jobs.mk SHELL=echo '.SHELLFLAGS=job: $@ $(kind)' "${@:2}" | awk -v kind="$1" '$1 == "job:" && $3 ~ kind {print $2}'
+}
+
+run_jobs() {
+  wanted+=" $(list_jobs . "$@" | xargs)"
   make -f .ci/jobs.mk --keep-going --jobs --output-sync "$@"
 }
 
@@ -165,14 +169,6 @@ long_unit_tests() { long_tests -T 2 -DskipITs "$@"; }
 
 long_process_tests() {
   long_tests -Dtest=NoUnitTests -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=true "$@"
-}
-
-exhaustive_tests() {
-  local classes
-  classes=$(git grep -l '"exhaustive"' -- '*Test.java' '*IT.java' | sed 's|.*/||; s|\.java$||')
-  long_tests -Dexhaustive=true -Dtest.groups='any()|none()' \
-    -Dsurefire.failIfNoSpecifiedTests=false -Dmaven.test.redirectTestOutputToFile=true \
-    -Dtest="$(grep 'Test$' <<<"$classes" | paste -sd ,)" -Dit.test="$(grep 'IT$' <<<"$classes" | paste -sd ,)"
 }
 
 process_test() { without_skips without_rebuild e2e/run "$@"; }

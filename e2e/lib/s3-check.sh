@@ -1,4 +1,8 @@
-# Sourced, not run. What the checks e2e/s3* share. Expects the variable home.
+# Sourced, not run. What the checks e2e/s3-* share. Expects the variable home.
+#
+# Their S3 servers come from the PATH, or are installed with micromamba into target. Everything runs in a network namespace
+# without a route out, so they need curl, openssl, iproute2 and unshare, and either root or user namespaces. They exit with
+# code 1 at the first check that fails, and with code 2 if a program is not available.
 # shellcheck shell=bash disable=SC2034,SC2154 # shares variables with its callers
 
 keep=no

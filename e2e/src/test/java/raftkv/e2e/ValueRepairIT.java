@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -27,16 +28,24 @@ import raftkv.e2e.cluster.NodeProcess;
 class ValueRepairIT {
   private static final int VALUES = 60;
 
-  /** Otherwise reads find the damage. The scrub begins only a minute after the start. */
-  private static final boolean WAITS_FOR_SCRUB = Boolean.getBoolean("exhaustive");
-
-  private static final Duration TIMEOUT = Duration.ofMinutes(WAITS_FOR_SCRUB ? 2 : 1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
 
   @Test
   void flippedByteAndDeletedFileAreRepairedDurably() throws IOException {
+    damageAndRepair(ValueRepairIT::assertServesAllValues);
+  }
+
+  /** The scrub begins only a minute after the start. */
+  @Tag("release")
+  @Test
+  void theScrubFindsThemWithoutAnyRead() throws IOException {
+    damageAndRepair(node -> {});
+  }
+
+  private void damageAndRepair(Consumer<NodeProcess> read) throws IOException {
     List<String> options = new ArrayList<>(Cluster.PATIENT_ELECTIONS);
     options.addAll(List.of("--snapshot-log-bytes", "4000000", "--retained-log-bytes", "100000"));
     try (Cluster cluster = Cluster.started(directory, options)) {
@@ -53,9 +62,7 @@ class ValueRepairIT {
       cluster.node(2).kill();
       Files.delete(deleted);
       cluster.node(2).start();
-      if (!WAITS_FOR_SCRUB) {
-        cluster.without(cluster.node(3)).forEach(ValueRepairIT::assertServesAllValues);
-      }
+      cluster.without(cluster.node(3)).forEach(read);
 
       for (NodeProcess node : cluster.without(cluster.node(3))) {
         await("repair of " + node).atMost(TIMEOUT).until(() -> hasStoredRepairs(node));

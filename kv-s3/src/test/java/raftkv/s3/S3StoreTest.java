@@ -33,7 +33,7 @@ import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 
-/** Sends no request. {@code e2e/s3} and its siblings run the store against real servers. */
+/** Sends no request. The scripts {@code e2e/s3-*} run the store against real servers. */
 final class S3StoreTest {
   private static final String ENDPOINT_PROPERTY = "aws.endpointUrlS3";
   private static final BucketUrl OBJECT = new BucketUrl("backups", "kv/object");

@@ -10,7 +10,7 @@ import raftkv.bucket.ObjectStore;
 import raftkv.raft.ClusterId;
 
 /**
- * For {@code e2e/s3-weeks}: {@code WeeksOnServer SEED DIRECTORY MARKERS SERVER} runs {@link Weeks}
+ * For {@code e2e/s3-weeks}: {@code WeeksOnServer SEED DIRECTORY MARKERS} runs {@link Weeks}
  * on the versioned bucket that the environment names.
  */
 final class WeeksOnServer {
@@ -19,25 +19,20 @@ final class WeeksOnServer {
   public static void main(String[] arguments) throws IOException {
     ObjectStore server = ObjectStore.openS3();
     int markers = Integer.parseInt(arguments[2]);
-    // MinIO leaves a marker only for an object that existed, and SeaweedFS is slow to store one.
-    boolean needsObjects = arguments[3].equals("minio");
     ModelCluster cluster = ModelCluster.founded().restored(markers + 1L, new ClusterId(7, 2));
     BucketUrl directory = ModelBucket.URL.child(cluster.id());
     IntStream.rangeClosed(1, markers)
         .parallel()
         .mapToObj(index -> directory.child(FileName.ofSegment(index, index)))
-        .forEach(object -> leaveMarker(server, object, needsObjects));
+        .forEach(object -> leaveMarker(server, object));
     System.out.println("left " + markers + " delete markers, as pruning does");
     String incidents =
         Weeks.runEachIncident(Long.parseLong(arguments[0]), Path.of(arguments[1]), cluster, server);
     System.out.println("ok:" + incidents);
   }
 
-  private static void leaveMarker(ObjectStore server, BucketUrl object, boolean needsObject) {
+  private static void leaveMarker(ObjectStore server, BucketUrl object) {
     try {
-      if (needsObject) {
-        server.put(object, new byte[1]);
-      }
       server.delete(object);
     } catch (IOException failed) {
       throw new UncheckedIOException(failed);

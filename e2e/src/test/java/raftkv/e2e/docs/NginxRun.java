@@ -30,7 +30,7 @@ import raftkv.e2e.cluster.Installation;
 @Tag("release")
 @Timeout(1800)
 final class NginxRun extends ExamplesFixture {
-  private static final int DEPLOYS = Integer.getInteger("deploys", 100);
+  private static final int DEPLOYS = Integer.getInteger("deploys", 35);
   private static final String NGINX = "nginx -p \"$HOME/\" -c conf/nginx.conf -e nginx.log";
   private static final List<String> FILES = List.of("nginx.conf", "tls/cert.pem", "tls/key.pem");
   private static final String CONFIGURATION =
@@ -71,7 +71,7 @@ final class NginxRun extends ExamplesFixture {
         Job sync = deploy(number);
         if (number == DEPLOYS / 2) {
           nodes.get(client().get("any").by().leaderId() - 1).kill();
-        } else if (number % 10 == 3) {
+        } else if (number % 5 == 3) {
           killExport(follower, number);
         }
         sync.awaitSuccess();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.KeyRange;
 import raftkv.client.Watch;
@@ -20,7 +19,7 @@ class FullDiskIT {
   @TempDir Path directory;
 
   @Test
-  @EnabledIfSystemProperty(named = "exhaustive", matches = "true")
+  @Tag("release")
   void deletingAllSmallValuesFreesTheDisk() {
     try (SmallCluster small = new SmallCluster(directory, 256)) {
       small.start();
@@ -47,7 +46,7 @@ class FullDiskIT {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "exhaustive", matches = "true")
+  @Tag("release")
   void aFollowerCatchesUpOnMoreThanItsDiskHolds() {
     try (SmallCluster small = new SmallCluster(directory, 2_048, 2_048, 256)) {
       small.start();
@@ -64,7 +63,7 @@ class FullDiskIT {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "exhaustive", matches = "true")
+  @Tag("release")
   void deletingATenthOfEveryFileFreesTheDisk() {
     try (SmallCluster small = new SmallCluster(directory, 1_280)) {
       small.start();

@@ -24,7 +24,7 @@ import raftkv.e2e.cluster.NodeProcess;
 
 /**
  * Three nodes on small, uneven disks cycle through filling, deleting, damage and restarts. The
- * operator does only what docs/recovery.md says. {@code .ci/release endurance} runs this.
+ * operator does only what docs/recovery.md says. {@code .ci/release recovery-run} runs this.
  */
 class RecoveryRun {
   private static final int[] VALUE_BYTES = {64 << 10, 4 << 10, 400};
