@@ -10,8 +10,8 @@ import raftkv.bucket.ObjectStore;
 import raftkv.raft.ClusterId;
 
 /**
- * For {@code e2e/s3-weeks}: {@code WeeksOnServer SEED DIRECTORY MARKERS} runs {@link Weeks}
- * on the versioned bucket that the environment names.
+ * For {@code e2e/s3-weeks}: {@code WeeksOnServer SEED DIRECTORY MARKERS} runs {@link Weeks} on the
+ * versioned bucket that the environment names.
  */
 final class WeeksOnServer {
   private WeeksOnServer() {}

@@ -13,16 +13,14 @@ final class Keys {
   static final int COUNTERS = 4;
   private static final long EPOCH_NANOS = 10_000_000_000L;
 
-  private final String prefix;
   private final long startNanos;
 
-  Keys(String prefix, long startNanos) {
-    this.prefix = prefix;
+  Keys(long startNanos) {
     this.startNanos = startNanos;
   }
 
   String any(SplittableRandom random, long nowNanos) {
-    return prefix + name((nowNanos - startNanos) / EPOCH_NANOS, random.nextInt(PER_EPOCH));
+    return name((nowNanos - startNanos) / EPOCH_NANOS, random.nextInt(PER_EPOCH));
   }
 
   private static String name(long epoch, int number) {

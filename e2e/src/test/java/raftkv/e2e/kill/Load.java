@@ -54,23 +54,17 @@ final class Load implements AutoCloseable {
   }
 
   static Load start(Cluster cluster) {
-    return start(cluster, "");
-  }
-
-  /** A second load on the same cluster needs keys with another prefix. */
-  static Load start(Cluster cluster, String prefix) {
-    return start(cluster, prefix, 0);
+    return start(cluster, 0);
   }
 
   /** Every fourth value has at least {@code largeValueBytes}. */
-  static Load start(Cluster cluster, String prefix, int largeValueBytes) {
-    return start(cluster, prefix, CLIENTS, new LoadClient.Intensity(RATE, largeValueBytes));
+  static Load start(Cluster cluster, int largeValueBytes) {
+    return start(cluster, CLIENTS, new LoadClient.Intensity(RATE, largeValueBytes));
   }
 
-  private static Load start(
-      Cluster cluster, String prefix, int clientCount, LoadClient.Intensity intensity) {
+  private static Load start(Cluster cluster, int clientCount, LoadClient.Intensity intensity) {
     Load load = new Load(clientCount);
-    Keys keys = new Keys(prefix, System.nanoTime());
+    Keys keys = new Keys(System.nanoTime());
     load.follow(cluster);
     for (int number = 1; number <= clientCount; number++) {
       KvClient own = load.opened(cluster.connect());
@@ -89,7 +83,7 @@ final class Load implements AutoCloseable {
 
   /** A load that leaves two cores enough time to run five nodes and to start more. */
   static Load startLight(Cluster cluster) {
-    return start(cluster, "", LIGHT_CLIENTS, new LoadClient.Intensity(LIGHT_RATE, 0));
+    return start(cluster, LIGHT_CLIENTS, new LoadClient.Intensity(LIGHT_RATE, 0));
   }
 
   /** Sends the requests that go to a single node to the cluster's current members. */

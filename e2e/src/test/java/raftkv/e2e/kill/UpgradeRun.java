@@ -72,7 +72,7 @@ class UpgradeRun {
     try (UpgradedArchiver archiver = new UpgradedArchiver(cluster, directory, RELEASED)) {
       String featureReport;
       Verdict verdict;
-      try (Load load = Load.start(cluster, "", LARGE_VALUE_BYTES);
+      try (Load load = Load.start(cluster, LARGE_VALUE_BYTES);
           FeatureLoad features = new FeatureLoad(cluster)) {
         upgrade(cluster, load, archiver);
         assertNeverFenced(cluster);

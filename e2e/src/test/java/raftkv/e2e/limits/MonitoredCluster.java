@@ -22,10 +22,10 @@ import raftkv.bench.pressure.Connection;
 import raftkv.bench.pressure.KeyRange;
 import raftkv.client.KvClient;
 import raftkv.e2e.cluster.Cluster;
-import raftkv.server.RawHttp;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.proto.kv.v1.AdjustableLimits;
+import raftkv.server.RawHttp;
 
 /**
  * Three nodes, with a {@link SmallClient} for each API on the leader and on a follower. A test
