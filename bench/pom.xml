@@ -10,7 +10,7 @@
   <description>The clients behind the cases of bench/run</description>
 
   <properties>
-    <main.class>raftkv.bench.flood.FloodMain</main.class>
+    <main.class>raftkv.bench.pressure.Fill</main.class>
   </properties>
 
   <dependencies>
@@ -41,10 +41,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
     </dependency>
     <!-- Only raftkv.bench.clients uses it, so it stays out of the runnable jar. -->
     <dependency>

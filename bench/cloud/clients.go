@@ -1,7 +1,6 @@
 // Applications on etcd's Go client, with its default settings. applications.py describes the commands and the output.
 //
 //	go-client [CERTIFICATE_DIRECTORY]
-//	go-client list ENDPOINTS PREFIX    prints the number of keys that one Get returns
 //	go-client version
 package main
 
@@ -26,7 +25,6 @@ import (
 const (
 	ttlSeconds  = 10
 	callTimeout = 5 * time.Second
-	listTimeout = 2 * time.Minute
 )
 
 var (
@@ -165,11 +163,6 @@ func main() {
 	switch arguments := os.Args[1:]; {
 	case len(arguments) == 1 && arguments[0] == "version":
 		fmt.Println(version.Version)
-		return
-	case len(arguments) == 3 && arguments[0] == "list":
-		ctx, cancel := context.WithTimeout(context.Background(), listTimeout)
-		defer cancel()
-		fmt.Println(len(must(connect(arguments[1]).Get(ctx, arguments[2], etcd.WithPrefix())).Kvs))
 		return
 	case len(arguments) == 1:
 		in := arguments[0]

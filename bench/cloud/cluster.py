@@ -241,8 +241,8 @@ class Node:
         count: int = 1 << 30,
     ) -> Result:
         """Runs load.c on this node's host. Each size of values has its own keys."""
-        count = min(count, {"fill": keys, "page": keys // 500}.get(operation, count))
-        if operation in ("list", "watch", "snapshot"):
+        count = min(count, keys) if operation == "fill" else count
+        if operation in ("list", "watch"):
             count = 1
         arguments = [operation, f"k{size}", keys, size, 1000 if rate else in_flight, rate, seconds, count]
         tls = filter(None, [self.cluster.client_files])

@@ -9,13 +9,12 @@ check every result, and obey these commands in the protocol of applications.py:
   fill ENDPOINTS KEYS SIZE                 Go only: writes the prefix data/
   user NAME PASSWORD                       Go only: later clients log in
 
-A row may write only under own/, which is deleted after it.
+A row may write only under own/, which is deleted before the next.
 """
 
 import base64
 import contextlib
 import itertools
-import os
 import random
 import re
 import secrets
@@ -461,6 +460,10 @@ class Race:
         self.data: Data | None = None
         self.elections = {system.label: 0 for system in session.systems}
         self.log_lines: list[str] = []
+        # Users need it.
+        self.secret = session.work / "cluster.secret"
+        self.secret.touch(0o600)
+        self.secret.write_text(secrets.token_hex(16))
 
     @contextlib.contextmanager
     def running(self, setup: Setup) -> Generator[None]:
@@ -469,6 +472,7 @@ class Race:
             new = partial(self.session.cluster, tls=setup.tls, is_simulated=False)
             self.clusters, self.data = [undo.enter_context(new(system)) for system in self.session.systems], None
             for cluster in self.clusters:
+                cluster.environment["KV_CLUSTER_SECRET_FILE"] = str(self.secret)
                 for node in cluster.nodes if setup.cores else ():
                     node.host.limit_cpu(setup.cores)
                 cluster.start()
@@ -530,15 +534,14 @@ class Race:
             needs_snapshot = cluster.system.is_etcd and not cluster.certificates
             while needs_snapshot and int(cluster.leader().status()["raftIndex"]) <= ETCD_SNAPSHOT_COUNT:
                 turns[1](TURN_SECONDS)
-            delete(cluster, "own")
 
     def measure(self, row: Row) -> None:
         with contextlib.ExitStack() as whole:
             for cluster in self.clusters:
                 whole.enter_context(self.counting_elections(cluster, row.name))
+                # Not a callback: on a stopped cluster, its failure would replace the KeyboardInterrupt.
+                delete(cluster, "own")
             self.store(row.data)
-            for cluster in self.clusters:
-                whole.callback(delete, cluster, "own")
             turns = [(cluster, row.prepare(Rival(self, cluster, whole, row.data))) for cluster in self.clusters]
             seconds = row.length * TURN_SECONDS * self.scale
             for cluster, turn in () if row.is_cold else turns:
@@ -587,11 +590,6 @@ def features(session: Session) -> str:
     if not chosen:
         raise SystemExit("--only matches none of these rows:\n" + "\n".join(row.name for row in ROWS))
     session.install_tarballs()
-    secret = session.work / "cluster.secret"
-    secret.touch(0o600)
-    secret.write_text(secrets.token_hex(16))
-    # Users need it.
-    os.environ["KV_CLUSTER_SECRET_FILE"] = str(secret)
     race = Race(session)
     for setup, rows in itertools.groupby((row for row in ROWS if row.name in chosen), lambda row: row.setup):
         with race.running(setup):

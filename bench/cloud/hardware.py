@@ -15,7 +15,6 @@ from typing import NamedTuple
 NEW_MOUNTS, NEW_NETWORK = 0x20000, 0x40000000
 LOOP_ADD, LOOP_REMOVE = 0x4C80, 0x4C81
 VOLUME_GIB = 20
-SECTOR_BYTES = 512
 CGROUPS = Path("/sys/fs/cgroup")
 CPU_PERIOD_MICROS = 100_000
 libc = ctypes.CDLL(None)
@@ -134,7 +133,7 @@ class Host:
         image.touch()
         disk = Device(undo, work / "disk", image, VOLUME_GIB)
         undo.callback(run, "umount", "-l", image)
-        loop = self._loop = self._add_loop_device(undo)
+        loop = self._add_loop_device(undo)
         run("losetup", "--direct-io=on", f"/dev/{loop}", image)
         undo.callback(run, "losetup", "-d", f"/dev/{loop}")
         for setting, value in (
@@ -203,20 +202,3 @@ class Host:
 
     def set_speed(self, speed: Speed) -> None:
         self.disk.ask("set", *speed)
-
-    def written_bytes(self) -> int:
-        """All that the volume has received, after a sync. It includes the file system's journal."""
-        run("sync", "-f", self.volume)
-        return int(Path(f"/sys/block/{self._loop}/stat").read_text().split()[6]) * SECTOR_BYTES
-
-    def fill_page_cache(self) -> None:
-        """Some virtual machines evict idle pages, and a write to such a page then needs a read."""
-        run("find", self.volume, "-ignore_readdir_race", "-type", "f", "-exec", "cksum", "{}", "+")
-
-    def drop_page_cache(self) -> None:
-        """Like a reboot, except for files that a running process has mapped."""
-        run("sync", "-f", self.volume)
-        for path in self.volume.rglob("*"):
-            if path.is_file():
-                with path.open("rb") as file:
-                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)

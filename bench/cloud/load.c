@@ -6,9 +6,7 @@
 //   put, get  a random key
 //   fill      put each key once, in scattered order
 //   list      all keys of the prefix
-//   page      the 500 keys after those of the previous call
 //   watch     the prefix; an event's latency counts from when its put was due
-//   snapshot  a backup
 //
 // With PER_SECOND above 0, arrivals are random, and latency counts from when a call was due. Nothing is retried. A call
 // succeeds if it gets a response message, and fails if it is still open 30 s after SECONDS.
@@ -29,15 +27,14 @@
 
 typedef unsigned char byte;
 
-enum operation { PUT, GET, FILL, LIST, PAGE, WATCH, SNAPSHOT, OPERATIONS };
-static const char *const NAMES[] = {"put", "get", "fill", "list", "page", "watch", "snapshot"};
-static const char *const METHODS[] = {"KV/Put",   "KV/Range",    "KV/Put", "KV/Range",
-                                      "KV/Range", "Watch/Watch", "Maintenance/Snapshot"};
+enum operation { PUT, GET, FILL, LIST, WATCH, OPERATIONS };
+static const char *const NAMES[] = {"put", "get", "fill", "list", "watch"};
+static const char *const METHODS[] = {"KV/Put", "KV/Range", "KV/Put", "KV/Range", "Watch/Watch"};
 
 enum frame_type { DATA, HEADERS, RST_STREAM = 3, SETTINGS, PING = 6, WINDOW_UPDATE = 8 };
 enum { END_STREAM = 1, ACK = 1, END_HEADERS = 4, MAX_CONCURRENT_STREAMS = 3, INITIAL_WINDOW_SIZE = 4 };
 enum { FRAME_HEADER_BYTES = 9, MAX_FRAME_BYTES = 16384, GRPC_PREFIX_BYTES = 5, WINDOW_STEP = 1 << 24 };
-enum { MAX_CALLS = 1 << 23, PAGE_KEYS = 500, GRACE_SECONDS = 30, EARLY_SECONDS = 5, STAMP_BYTES = 16 };
+enum { MAX_CALLS = 1 << 23, GRACE_SECONDS = 30, EARLY_SECONDS = 5, STAMP_BYTES = 16 };
 // A value ends with this text and the time at which its put was due.
 static const char STAMP[] = "was due:";
 
@@ -112,11 +109,10 @@ static void queue_headers(void) {
 
 static long next_key(void) {
   if (operation == LIST || operation == WATCH) return 0;
-  if (operation == PAGE) return started * PAGE_KEYS % keys;
   return (operation == FILL ? started * 2654435761L : lrand48()) % keys;
 }
 
-// Field 1 is the key. Field 2 is the value of a put, or the end of a range. Field 3 is the limit of a range.
+// Field 1 is the key. Field 2 is the value of a put, or the end of a range.
 static byte *write_request(byte *at, double due) {
   char key[100];
   at = write_field(at, 1, key, snprintf(key, sizeof key, "%s/%012ld", prefix, next_key()));
@@ -126,7 +122,7 @@ static byte *write_request(byte *at, double due) {
   } else if (operation != GET) {
     at = write_field(at, 2, key, snprintf(key, sizeof key, "%s0", prefix));
   }
-  return operation == PAGE ? write_varint(write_varint(at, 3 << 3), PAGE_KEYS) : at;
+  return at;
 }
 
 static void start_call(double due) {
@@ -136,7 +132,7 @@ static void start_call(double due) {
   if (operation == WATCH) {
     byte range[300];
     end = write_field(message, 1, range, write_request(range, due) - range);
-  } else if (operation != SNAPSHOT) {
+  } else {
     end = write_request(message, due);
   }
   write_word(body + 1, end - message);

@@ -1,29 +1,16 @@
 """Cases that show what real clients notice when one node fails or stops. All systems run at the same time."""
 
-import base64
 import contextlib
 import os
 import signal
-import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
-from pathlib import Path
 
-from applications import (
-    CLIENT_PORT,
-    ETCD_CLIENTS,
-    GO_CLIENT,
-    KV_CLIENTS,
-    PORT,
-    Applications,
-    Damage,
-    endpoints,
-    on_spare_host,
-)
-from cluster import KEY, ZONES_MS, Cluster, Node, System, debian_program, each, seconds_until
+from applications import CLIENT_PORT, ETCD_CLIENTS, KV_CLIENTS, PORT, Applications, Damage
+from cluster import ZONES_MS, Cluster, Node, each, seconds_until
 from session import THIS_TREE, Session, markdown
 from steadiness import busy_threads
 
@@ -203,80 +190,3 @@ def stops(session: Session) -> str:
         with session.clusters(*OPTIONS, spare=1, tls=row == "TLS") as clusters:
             each(clusters, partial(run, row))
     return str(table)
-
-
-def paused_watch(session: Session, cluster: Cluster, port: int) -> None:
-    key = f"watched-{port}"
-
-    def put(value: str) -> str:
-        body = {name: base64.b64encode(text.encode()).decode() for name, text in (("key", key), ("value", value))}
-        return cluster.leader().post("/v3/kv/put", body)["header"]["revision"]
-
-    command = debian_program("etcdctl"), "--endpoints", endpoints(cluster, port), "watch", key, "--rev", put("before")
-    with on_spare_host(cluster, "etcdctl", *command) as etcdctl:
-
-        def prints(value: str) -> bool:
-            limit = threading.Timer(20, etcdctl.kill)
-            limit.start()
-            found = f"{value}\n" in (etcdctl.stdout or ())
-            limit.cancel()
-            return found
-
-        if not prints("before"):
-            raise RuntimeError(f"etcdctl does not watch {cluster.name}")
-        etcdctl.send_signal(signal.SIGSTOP)
-        time.sleep(50)
-        put("during")
-        etcdctl.send_signal(signal.SIGCONT)
-        missed = int(not prints("during"))
-        put("after")
-        missed += not prints("after")
-    name = "the client port" if port == CLIENT_PORT else "--port"
-    session.record(cluster, f"etcdctl watch on {name}, paused for 50 s: missed events", missed, at_most=0)
-
-
-def sent_bytes(node: Node) -> int:
-    assert node.process
-    devices = (line.split() for line in Path(f"/proc/{node.process.pid}/net/dev").read_text().splitlines())
-    return next(int(fields[9]) for fields in devices if fields[0] == f"w{node.id}:")
-
-
-def compact(node: Node) -> None:
-    revision = node.post("/v3/kv/put", KEY)["header"]["revision"]
-    if not node.post("/v3/kv/compaction", {"revision": revision}):
-        raise RuntimeError(f"{node.cluster.name} does not compact")
-
-
-def interrupted_lists(session: Session, cluster: Cluster) -> None:
-    """The list is too large for one buffer, and takes longer than a stopping node waits."""
-    size, keys = 65536, 1000
-    cluster.leader().load("fill", size=size, keys=keys, in_flight=8)
-    each(cluster.founders, Node.await_serving)
-    cluster.set_network(ZONES_MS, mbit=40)
-    for name, interrupt in ("a compaction", compact), ("SIGTERM", partial(Node.stop, how=signal.SIGTERM)):
-        before = {node: sent_bytes(node) for node in cluster.founders}
-
-        def sender(before: dict[Node, int] = before) -> Node | None:
-            return next((node for node in before if sent_bytes(node) > before[node] + 3 * 10**6), None)
-
-        with on_spare_host(cluster, "list", GO_CLIENT, "list", endpoints(cluster), f"k{size}") as client:
-            seconds_until(sender, 30)
-            if not (node := sender()):
-                raise RuntimeError(f"{cluster.name} sends no list")
-            interrupt(node)
-            has_failed = client.communicate()[0] != f"{keys}\n"
-        session.record(cluster, f"{name} during Go's list of 65 MB: failed calls", has_failed, at_most=0)
-
-
-def streams(session: Session) -> None:
-    """`etcdctl watch` is paused for 50 s. Then a compaction and a SIGTERM meet a large list of etcd's Go client."""
-
-    def run(system: System) -> None:
-        with session.cluster(system, spare=1) as cluster:
-            for node in cluster.founders:
-                node.host.limit_memory(512)
-            each(cluster.founders, await_ready)
-            each((PORT, CLIENT_PORT), partial(paused_watch, session, cluster))
-            interrupted_lists(session, cluster)
-
-    each(session.systems, run)

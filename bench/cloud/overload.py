@@ -1,8 +1,12 @@
-"""What clients see during and after an overload, of nodes with a CPU quota. docs/benchmarks.md describes the rows."""
+"""What clients see during and after an overload, of nodes with a CPU quota.
+
+A system's capacity C is what it serves with 1,536 calls in flight. The load is then open-loop, half puts and half gets.
+It comes from etcd's Go client, and on raft-kv a quarter of it from kv-client. Beside it, clients hold leases of 10 s,
+and quiet clients make one call a second.
+"""
 
 import contextlib
 import itertools
-import os
 import signal
 import statistics
 import time
@@ -14,14 +18,12 @@ from applications import PORT
 from cluster import Cluster, Node, System, each, seconds_until
 from crowd import Crowd, Outcome
 from outages import OPTIONS, await_ready
-from session import THIS_TREE, Session, rotated
-from timeline import LEFT, PANEL, PLOT_HEIGHT, PLOT_WIDTH, TOP, panels, text
+from session import Session, rotated
 
 QUOTA = 0.2
 # Between the rows. Below one core, the launcher chooses the same JVM options as for QUOTA.
 RELAXED = 0.9
 HOLDERS, MANY_HOLDERS = 72, 2000
-OTHER_HOLDERS = (1000, 1500, 3000, 4000, 6000)
 SPIKE_BEGIN, SPIKE_END, SPIKE_RUN = 4, 14, 40
 WARM_UP_SECONDS = 25
 HERD_SECONDS = 90
@@ -34,9 +36,8 @@ BURST_QUOTA, BURST_SECONDS = 0.15, 2
 class Trial:
     """A cluster, its clients, and its capacity in calls per second."""
 
-    def __init__(self, undo: contextlib.ExitStack, session: Session, system: System, quota: float, tls: bool) -> None:
+    def __init__(self, undo: contextlib.ExitStack, session: Session, system: System, tls: bool) -> None:
         self.session = session
-        self.quota = quota
         self.cluster: Cluster = undo.enter_context(session.cluster(system, spare=1, tls=tls))
         self.cluster.environment.update(KV_HEAP="256m", KV_DIRECT="128m")
         self.relax()
@@ -51,7 +52,7 @@ class Trial:
             node.host.limit_cpu(cores)
 
     def relax(self) -> None:
-        self.limit(max(self.quota, RELAXED))
+        self.limit(RELAXED)
 
     def record(self, name: str, value: float, at_most: float | None = None) -> None:
         self.session.record(self.cluster, name, value, at_most)
@@ -67,13 +68,13 @@ class Trial:
 
     def warm_up(self) -> None:
         self.saturate(3 if self.cluster.system.is_etcd else WARM_UP_SECONDS, 500)
-        self.limit(self.quota)
+        self.limit(QUOTA)
         self.capacity = self.saturate(5, 500)
         self.relax()
 
     def measure_capacity(self) -> float:
         """kv-client gets its share of the last estimate."""
-        self.limit(self.quota)
+        self.limit(QUOTA)
         self.capacity = self.saturate(8, self.capacity * self.crowd.kv_client_share)
         self.relax()
         return self.capacity
@@ -82,7 +83,7 @@ class Trial:
         """The nodes have their quota from now until `end`."""
         each(self.cluster.founders, Node.await_serving)
         self.crowd.open(holders, deadline)
-        self.limit(self.quota)
+        self.limit(QUOTA)
         self.crowd.begin()
         return self.crowd
 
@@ -129,29 +130,26 @@ def freeze(nodes: Iterable[Node], seconds: float) -> None:
         process.send_signal(signal.SIGCONT)
 
 
-def leader_stalls(trial: Trial, holders: int = MANY_HOLDERS) -> bool:
-    """Returns whether the cluster has kept all leases, and recovered within 5 s."""
-    row = f"frozen leader, {holders:,} holders"
+def leader_stalls(trial: Trial) -> None:
+    row = f"frozen leader, {MANY_HOLDERS:,} holders"
     trial.record(f"{row}: election timeout before it, ms", trial.cluster.election_timeout_ms())
-    crowd = trial.begin(holders, deadline=1)
+    crowd = trial.begin(MANY_HOLDERS, deadline=1)
     crowd.offer(trial.capacity / 10)
     crowd.wait_until(4)
     leader = trial.cluster.leader()
     crowd.wait_until(5)
     freeze([leader], 3)
-    outcome = trial.end(row, 23, (5, 8), strict=holders == MANY_HOLDERS)
+    outcome = trial.end(row, 23, (5, 8))
     trial.record(f"{row}: recovery, s", seconds_to_recover(outcome, 8))
-    return not outcome.lost_leases and seconds_to_recover(outcome, 8) <= 5
 
 
-def spike(trial: Trial, row: str = "spike") -> Outcome:
+def spike(trial: Trial) -> None:
     crowd = trial.begin(HOLDERS, deadline=1)
     for second, factor in (0, 0.5), (SPIKE_BEGIN, 2), (SPIKE_END, 0.5):
         crowd.wait_until(second)
         crowd.offer(trial.capacity * factor, attempts=3)
-    outcome = trial.end(row, SPIKE_RUN)
-    trial.record(f"{row}: recovery, s", seconds_to_recover(outcome, SPIKE_END))
-    return outcome
+    outcome = trial.end("spike", SPIKE_RUN)
+    trial.record("spike: recovery, s", seconds_to_recover(outcome, SPIKE_END))
 
 
 def steady(trial: Trial, factor: int) -> None:
@@ -159,8 +157,9 @@ def steady(trial: Trial, factor: int) -> None:
     row = f"{factor} times capacity"
     trial.begin(HOLDERS, deadline=5).offer(trial.capacity * factor)
     outcome = trial.end(row, 24, strict=factor == 2)
-    trial.record(f"{row}: served, as a share of C", statistics.mean(outcome.served[9:19]) / trial.capacity)
-    trial.record(f"{row}: offered, as a share of C", statistics.mean(outcome.offered[9:19]) / trial.capacity)
+    for name, counts in ("served", outcome.served), ("offered", outcome.offered):
+        share = statistics.mean(counts[9:19]) / trial.capacity
+        trial.session.record_rate(trial.cluster, f"{row}: {name}, as a share of C", share)
     trial.record(f"{row}: nodes that ended", sum(not node.is_running() for node in trial.cluster.founders), 0)
     trial.record(f"{row}: peak resident memory, MiB", max(node.peak_mib() for node in trial.cluster.founders))
 
@@ -233,29 +232,10 @@ def tls_herd(trial: Trial) -> None:
     herd(trial, "TLS herd", 1000, partial(crowd.go.ask, "arrive", crowd.endpoints, 1000))
 
 
-def panel(title: str, capacity: float, outcome: Outcome) -> list[str]:
-    def y_of(share: float) -> float:
-        return TOP + PLOT_HEIGHT * (1 - min(share / 2.2, 1))
-
-    def steps(counts: list[int]) -> str:
-        right = (LEFT + PLOT_WIDTH * (second + 1) / SPIKE_RUN for second in range(SPIKE_RUN))
-        return "".join(f"V{y_of(count / capacity):.0f}H{x:.0f}" for count, x in zip(counts, right, strict=True))
-
-    legend = f"C is {capacity:,.0f} calls a second. Line: offered. Area: served"
-    shapes = [text(LEFT, 18, f'<tspan font-weight="bold">{title}</tspan>: {legend}')]
-    for share, label in (0, "0"), (1, "C"), (2, "2 C"):
-        shapes.append(f'<path d="M{LEFT} {y_of(share):.0f}h{PLOT_WIDTH}" stroke="#ddd"/>')
-        shapes.append(text(LEFT - 6, y_of(share) + 4, label, 'text-anchor="end"'))
-    shapes += [text(LEFT + PLOT_WIDTH * at / SPIKE_RUN - 4, PANEL - 12, f"{at} s") for at in range(0, SPIKE_RUN, 5)]
-    origin = f"M{LEFT} {y_of(0):.0f}"
-    shapes.append(f'<path d="{origin}{steps(outcome.served)}V{y_of(0):.0f}" fill="#2b6cb0"/>')
-    return [*shapes, f'<path d="{origin}{steps(outcome.offered)}" fill="none" stroke="#d22" stroke-width="1.5"/>']
-
-
 @contextlib.contextmanager
-def new_trial(session: Session, system: System, quota: float = QUOTA, *, tls: bool = False) -> Generator[Trial]:
+def new_trial(session: Session, system: System, *, tls: bool = False) -> Generator[Trial]:
     with contextlib.ExitStack() as undo:
-        yield Trial(undo, session, system, quota, tls)
+        yield Trial(undo, session, system, tls)
 
 
 def share_capacity(trials: list[Trial]) -> None:
@@ -267,50 +247,30 @@ def share_capacity(trials: list[Trial]) -> None:
 
 
 def on_warm_clusters(session: Session) -> None:
-    rows: dict[str, Callable[[Trial], object]] = {
+    rows: dict[str, Callable[[Trial], None]] = {
         "frozen leader": leader_stalls,
         "spike": spike,
         "2 times capacity": partial(steady, factor=2),
         "5 times capacity": partial(steady, factor=5),
         "all frozen": all_pause,
     }
-    charts: dict[str, list[str]] = {}
     # Each round gets new clusters, so that the rounds are independent.
     for number in range(session.rounds) if session.chosen(rows) else ():
         with contextlib.ExitStack() as undo:
             trials = [undo.enter_context(new_trial(session, it)) for it in rotated(session.systems, number)]
             each(trials, Trial.warm_up)
             for trial in trials:
-                trial.record("C, calls per second", trial.measure_capacity())
+                session.record_rate(trial.cluster, "C, calls per second", trial.measure_capacity())
             share_capacity(trials)
             for row, trial in itertools.product(session.chosen(rows), trials):
-                outcome, label = rows[row](trial), trial.cluster.system.label
-                if isinstance(outcome, Outcome) and label not in charts:
-                    charts[label] = panel("raft-kv" if label == THIS_TREE else label, trial.capacity, outcome)
-                    (session.logs / "overload.svg").write_text(panels(list(charts.values())))
-
-
-def raise_holders(session: Session) -> None:
-    """Freezes this tree's leader with more and more lease holders, until the cluster fails to keep up."""
-    with new_trial(session, session.systems[0]) as trial:
-        trial.warm_up()
-        for holders in OTHER_HOLDERS:
-            if not leader_stalls(trial, holders):
-                break
+                rows[row](trial)
 
 
 def overload(session: Session) -> None:
-    """Stalls, spikes and herds of clients, on nodes with 0.2 core. Draws overload.svg, of the first round."""
+    """Stalls, spikes and herds of clients, on nodes with 0.2 core."""
     on_warm_clusters(session)
-    if session.chosen(["holders"]):
-        raise_holders(session)
     herds = {"HTTP herd": http_herd, "TLS herd": tls_herd, "starved leader": starved_leader, "first burst": first_burst}
     for row in session.chosen(herds):
         for system in session.in_turns(session.systems):
             with new_trial(session, system, tls=row == "TLS herd") as trial:
                 herds[row](trial)
-    for system in session.systems if session.chosen(["no quota"]) else ():
-        with new_trial(session, system, os.cpu_count() or 1) as trial:
-            trial.warm_up()
-            trial.record("spike, no quota: C, calls per second", trial.measure_capacity())
-            spike(trial, "spike, no quota")

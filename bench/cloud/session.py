@@ -25,6 +25,7 @@ class Session:
         self.logs = logs
         self.misses: list[str] = []
         self.figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
+        self._rates: set[str] = set()
         self._lock = threading.Lock()
 
     def install_tarballs(self) -> None:
@@ -86,16 +87,21 @@ class Session:
             if at_most is not None and label == THIS_TREE and value > at_most:
                 self.misses.append(f"{name}: {format_number(value)}, but at most {at_most} is allowed")
 
+    def record_rate(self, cluster: Cluster, name: str, value: float) -> None:
+        """Records a figure of which more is better. Of all others, less is."""
+        self._rates.add(name)
+        self.record(cluster, name, value)
+
     def table(self) -> str:
-        """Each system's median and range, and the quotient of this tree's median and each other's."""
+        """Each system's median and range, and the ratio of the medians, which is above 1 if this tree is better."""
         others = [system.label for system in self.systems if system.label != THIS_TREE]
         rows = [["", THIS_TREE, *(title for other in others for title in (other, "ratio"))]]
         for name, values in self.figures.items():
             ours = values[THIS_TREE]
             rows.append([name, summary(ours)])
             for other in others:
-                theirs = statistics.median(values[other] or [0])
-                ratio = f"{statistics.median(ours) / theirs:.2f}" if ours and theirs else ""
+                mine, theirs = (statistics.median(it or [0]) for it in (ours, values[other]))
+                ratio = f"{mine / theirs if name in self._rates else theirs / mine:.2f}" if mine and theirs else ""
                 rows[-1] += [summary(values[other]), ratio]
         return markdown(*rows)
 

@@ -3,11 +3,10 @@
 import contextlib
 import signal
 import time
-from collections.abc import Callable
 from functools import partial
 
 from applications import GO_CLIENT, Reports, endpoints, start_driver
-from cluster import Cluster, Node, Result, each, seconds_until
+from cluster import Cluster, each, seconds_until
 from outages import await_ready
 from session import Session
 from speed import warm_up
@@ -16,33 +15,21 @@ MINUTE = 60
 RESTART_SECONDS = 15
 
 
-def on_all_nodes(session: Session, cluster: Cluster, load: Callable[[Node], Result]) -> list[Result]:
-    results = each(cluster.founders, load)
-    session.record(cluster, "failed puts, per load", sum(result.failed for result in results))
-    return results
-
-
-def record_light_load(session: Session, cluster: Cluster, when: str) -> None:
+def record_first_minute(session: Session, cluster: Cluster) -> None:
     """The p99 is the highest of three clients, each with 3,000 requests."""
     cpu, pauses = cluster.cpu_seconds(), [len(node.pauses()) for node in cluster.founders]
-    results = on_all_nodes(session, cluster, lambda node: node.load("put", MINUTE, rate=50))
+    results = each(cluster.founders, lambda node: node.load("put", MINUTE, rate=50))
     record = partial(session.record, cluster)
-    record(f"{when}: 150 puts/s, p50 ms", max(it.p50_ms for it in results))
-    record(f"{when}: 150 puts/s, p99 ms", max(it.p99_ms for it in results))
-    record(f"{when}: 150 puts/s, p99 of the first 5 s, ms", max(it.early_p99_ms for it in results))
-    record(f"{when}: 150 puts/s, p99 of the other 55 s, ms", max(it.later_p99_ms for it in results))
-    record(f"{when}: 150 puts/s, CPU ms per s", (cluster.cpu_seconds() - cpu) * 1000 / MINUTE)
+    record("first minute: failed puts", sum(result.failed for result in results))
+    record("first minute: 150 puts/s, p50 ms", max(it.p50_ms for it in results))
+    record("first minute: 150 puts/s, p99 ms", max(it.p99_ms for it in results))
+    record("first minute: 150 puts/s, p99 of the first 5 s, ms", max(it.early_p99_ms for it in results))
+    record("first minute: 150 puts/s, p99 of the other 55 s, ms", max(it.later_p99_ms for it in results))
+    record("first minute: 150 puts/s, CPU ms per s", (cluster.cpu_seconds() - cpu) * 1000 / MINUTE)
     if not cluster.system.is_etcd:
         new = [pause for node, old in zip(cluster.founders, pauses, strict=True) for pause in node.pauses()[old:]]
-        record(f"{when}: 150 puts/s, GC pauses, ms per minute", sum(ms for _, ms in new))
-        record(f"{when}: 150 puts/s, forced collections", sum("Periodic" in cause for cause, _ in new))
-
-
-def record_full_load(session: Session, cluster: Cluster, when: str, seconds: int, kib: int = 4) -> None:
-    load = partial(Node.load, operation="put", seconds=seconds, size=kib * 1024, keys=5000, in_flight=22)
-    results = on_all_nodes(session, cluster, load)
-    session.record(cluster, f"{when}: puts/s of {kib} KiB", sum(it.per_second for it in results))
-    cluster.compact()
+        record("first minute: 150 puts/s, GC pauses, ms per minute", sum(ms for _, ms in new))
+        record("first minute: 150 puts/s, forced collections", sum("Periodic" in cause for cause, _ in new))
 
 
 def record_return_of_quorum(session: Session, cluster: Cluster) -> None:
@@ -60,33 +47,8 @@ def quiet_start(session: Session) -> None:
     for system in session.in_turns(session.systems):
         with session.cluster(system, tls=True) as cluster:
             cluster.start()
-            record_light_load(session, cluster, "first minute")
+            record_first_minute(session, cluster)
             record_return_of_quorum(session, cluster)
-
-
-def busy_start(session: Session) -> None:
-    """The first three minutes of full load; then full and light load on the warm nodes."""
-    session.install_tarballs()
-    with contextlib.ExitStack() as undo:
-        warm: list[Cluster] = []
-        turns = list(session.in_turns(session.systems))
-        for remaining, system in zip(range(len(turns), 0, -1), turns, strict=True):
-            with contextlib.ExitStack() as own:
-                cluster = own.enter_context(session.cluster(system, tls=True))
-                cluster.start()
-                record_full_load(session, cluster, "first 15 s", 15)
-                if remaining <= len(session.systems):
-                    # Only the last round's clusters go on. etcd has no code to compile. The volumes are in memory,
-                    # so these values are smaller.
-                    for step in range(3 if system.is_etcd else 11):
-                        when = "15 to 60 s" if step < 3 else "second minute" if step < 7 else "third minute"
-                        record_full_load(session, cluster, when, 15, kib=1)
-                    warm.append(cluster)
-                    undo.enter_context(own.pop_all())
-        for cluster in session.in_turns(warm):
-            record_full_load(session, cluster, "warm", 10)
-        for cluster in session.in_turns(warm):
-            record_light_load(session, cluster, "warm")
 
 
 def restarts(session: Session) -> None:

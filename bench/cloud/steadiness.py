@@ -2,22 +2,16 @@
 
 import contextlib
 import math
-import os
 import re
-import signal
 import subprocess
 import time
 from collections.abc import Callable, Generator
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 from cluster import KEY, ZONES_MS, Cluster, Node, Result, each, seconds_until, together
-from hardware import GP3, Speed
 from session import Session
 
-# The timeouts of raft-kv with its default settings (ADR 43).
-HEARTBEAT_MS, TIMEOUT_MS, LONGEST_TIMEOUT_MS = 50, 300, 3000
-LATENESS_FACTOR = 8
 ELECTED = "elected leader for term|became leader at term"
 
 
@@ -99,7 +93,7 @@ def thin(session: Session) -> None:
         large = partial(leader.load, "put", session.seconds, size=10**6, keys=100, in_flight=4)
         small = partial(leader.load, "put", session.seconds, rate=20)
         results = undisturbed(session, cluster, "full 100 Mbit/s", large, small)
-        session.record(cluster, "full 100 Mbit/s: MB/s", results[0].per_second)
+        session.record_rate(cluster, "full 100 Mbit/s: MB/s", results[0].per_second)
         session.record(cluster, "full 100 Mbit/s: small puts, p50 ms", results[1].p50_ms)
         cluster.drop_history()
         session.record(cluster, "100 Mbit/s: a node joins, s", join(cluster), at_most=120)
@@ -108,11 +102,11 @@ def thin(session: Session) -> None:
         each(clusters, run)
 
 
-def join(cluster: Cluster, *options: str) -> float:
+def join(cluster: Cluster) -> float:
     node = cluster.nodes[-1]
     if cluster.system.is_etcd:
         cluster.leader().post("/v3/cluster/member/add", {"peerURLs": [f"http://{node.host.address}:2380"]})
-    node.start(*options)
+    node.start()
     return seconds_until(node.serves, 120)
 
 
@@ -160,71 +154,6 @@ def lossy(session: Session) -> None:
         each(clusters, run)
 
 
-def replica(session: Session) -> None:
-    """A read replica 320 ms from the voters needs a snapshot. etcd's fourth node is a voter."""
-
-    def run(cluster: Cluster) -> None:
-        far = cluster.nodes[-1]
-        cluster.leader().load("put", size=65536, keys=100, count=100 if cluster.system.is_etcd else 5500, in_flight=8)
-        settle(cluster)
-        cluster.set_distance(far, 320)
-        session.record(cluster, "320 ms: a replica joins, s", join(cluster, "--replica"), at_most=120)
-        with lease_held(session, cluster, "320 ms", lambda: far):
-            loads = partial(cluster.leader().load, "put", 15, rate=100), partial(far.load, "get", 15, rate=5)
-            undisturbed(session, cluster, "320 ms", *loads)
-
-    with session.clusters(spare=1, mtu=1500) as clusters:
-        each(clusters, run)
-
-
-def slow(session: Session) -> None:
-    """All volumes take 340 ms per I/O, as when their burst credit is spent. Then the leader is killed."""
-
-    def run(cluster: Cluster) -> None:
-        settle(cluster)
-        for _ in range(session.rounds):
-            each(cluster.nodes, lambda node: node.host.fill_page_cache())
-            cluster.set_speed(Speed(500, 40, 340))
-            undisturbed(session, cluster, "340 ms per I/O", partial(cluster.follower().load, "put", 3, rate=20))
-            leader, node = cluster.leader(), cluster.follower()
-            gone, killed = leader_id(node), time.monotonic()
-            leader.stop()
-            elected = seconds_until(lambda node=node, gone=gone: leader_id(node) not in (None, gone), 60)
-            session.record(cluster, "340 ms per I/O, leader killed: a new leader, s", elected, at_most=30)
-            seconds_until(partial(node.post, "/v3/kv/put", KEY), 60)
-            session.record(cluster, "340 ms per I/O, leader killed: first put, s", time.monotonic() - killed, 60)
-            cluster.set_speed(GP3)
-            leader.start()
-            leader.await_serving()
-
-    with session.clusters() as clusters:
-        each(clusters, run)
-
-
-def leader_id(node: Node) -> str | None:
-    return node.status().get("leader")
-
-
-def stall(session: Session) -> None:
-    """Volumes stop for two seconds."""
-
-    def pause(nodes: list[Node]) -> None:
-        for node in nodes:
-            node.host.disk.ask("stall", 2000)
-
-    def run(cluster: Cluster) -> None:
-        settle(cluster)
-        for who, nodes in ("the leader's volume stalls", [cluster.leader()]), ("all volumes stall", cluster.nodes):
-            term = cluster.term()
-            puts = puts_during(cluster.follower(), 6, partial(pause, nodes))
-            session.record(cluster, f"{who}: new terms", cluster.term() - term, at_most=1)
-            session.record(cluster, f"{who}: failed requests", puts.failed, at_most=0)
-            session.record(cluster, f"{who}: longest pause, ms", puts.gap_ms)
-
-    with session.clusters() as clusters:
-        each(clusters, run)
-
-
 def failover(session: Session) -> None:
     """The pause of puts on a follower when the leader is killed, and when its machine vanishes."""
     with session.clusters() as clusters:
@@ -244,34 +173,6 @@ def failover(session: Session) -> None:
             leader.await_serving()
 
 
-def upgrade(session: Session) -> None:
-    """A rolling upgrade at 70 ms from the last system named to this tree, with puts and a lease on the other nodes."""
-    new, old = session.systems[0], session.systems[-1]
-    if old.is_etcd or old == new:
-        raise SystemExit("name the older version as the last system")
-    with session.cluster(old, mtu=1500) as cluster:
-        cluster.start()
-        settle(cluster)
-        cluster.set_network(70)
-        cluster.system = new
-        leader = cluster.leader()
-        order = sorted(cluster.nodes, key=lambda node: node is leader)
-
-        def replace(node: Node) -> None:
-            node.stop(signal.SIGTERM)
-            node.system = new
-            node.start()
-            node.await_serving()
-
-        steps: list[Callable[[], object]] = [partial(replace, node) for node in order]
-        steps.append(partial(leader.run_cli, "--discover", "upgrade", "finish"))
-        for step, client in zip(steps, [leader, order[0], order[0], order[1]], strict=True):
-            with lease_held(session, cluster, "rolling upgrade", lambda client=client: client):
-                puts = puts_during(client, 15, step)
-            session.record(cluster, "rolling upgrade: failed requests", puts.failed, at_most=0)
-            session.record(cluster, "rolling upgrade: longest pause, ms", puts.gap_ms)
-
-
 @contextlib.contextmanager
 def busy_threads(cluster: Cluster, count: int) -> Generator[None]:
     """Runs them within the nodes' limits, if there are any, so that they compete with each thread of a node."""
@@ -283,59 +184,6 @@ def busy_threads(cluster: Cluster, count: int) -> Generator[None]:
         for spinner in spinners:
             spinner.kill()
             spinner.wait()
-
-
-def lateness_and_timeout_ms(node: Node) -> tuple[float, float] | None:
-    """Takes both from one response. Returns None if the node is too busy to respond."""
-    metrics = dict(re.findall(r"^raftkv_(\w+)_seconds (.*)$", node.metrics(), re.MULTILINE))
-    return (float(metrics["loop_lateness"]) * 1000, float(metrics["election_timeout"]) * 1000) if metrics else None
-
-
-def record_timeouts(session: Session, cluster: Cluster, name: str, samples: list[tuple[float, float]]) -> None:
-    """A peer's lateness can lengthen a timeout further, so a node's own gives only a lower bound."""
-    late = [(lateness, timeout) for lateness, timeout in samples if lateness > HEARTBEAT_MS + 1]
-    too_short = sum(
-        round(timeout) < min(LONGEST_TIMEOUT_MS, int(TIMEOUT_MS + LATENESS_FACTOR * (lateness - HEARTBEAT_MS)))
-        for lateness, timeout in late
-    )
-    session.record(cluster, f"{name}: no loop was late, so nothing was tested", int(not late), at_most=0)
-    session.record(cluster, f"{name}: samples of a late loop", len(late))
-    session.record(cluster, f"{name}: of those, with too short a timeout", too_short, at_most=0)
-    longest = max((round(timeout) for _, timeout in samples), default=0)
-    session.record(cluster, f"{name}: longest election timeout, ms", longest, at_most=LONGEST_TIMEOUT_MS)
-
-
-def starved(session: Session) -> None:
-    """Nodes start with a quota of a quarter core. Then they have no quota, but run beside 20 busy threads a core."""
-    # ADR 43 promises timeouts that grow with a loop's lateness, not the end of all elections: a single long pause may
-    # cost one, and a late leader may hand over once a minute. Without the longer timeouts, it counted three a minute.
-
-    def puts(cluster: Cluster, name: str, seconds: int, rate: int, threads: int) -> list[tuple[float, float]]:
-        before, node = elections(cluster), cluster.follower()
-        samples: list[tuple[float, float]] = []
-        with busy_threads(cluster, threads), ThreadPoolExecutor(1) as pool:
-            load = pool.submit(node.load, "put", seconds, size=1024, rate=rate)
-            while threads and not cluster.system.is_etcd and not wait([load], 5).done:
-                samples += filter(None, map(lateness_and_timeout_ms, cluster.nodes))
-            result = load.result()
-        session.record(cluster, f"{name}: elections", elections(cluster) - before, at_most=math.ceil(seconds / 60))
-        session.record(cluster, f"{name}: puts, p99 ms", result.p99_ms)
-        # A cluster that stays without a leader has no elections either.
-        session.record(cluster, f"{name}: longest pause, s", result.gap_ms / 1000, at_most=15)
-        return samples
-
-    for system in session.systems:
-        with session.cluster(system) as cluster:
-            for node in cluster.nodes:
-                node.host.limit_cpu(0.25)
-                node.host.limit_memory(2048)
-            cluster.start()
-            puts(cluster, "a quarter core", 20, rate=200, threads=0)
-            for node in cluster.nodes:
-                node.host.limit_cpu(1000)
-            samples = puts(cluster, "busy threads", session.seconds, rate=20, threads=20 * len(os.sched_getaffinity(0)))
-            if not system.is_etcd:
-                record_timeouts(session, cluster, "busy threads", samples)
 
 
 def memory(session: Session) -> None:
@@ -351,5 +199,5 @@ def memory(session: Session) -> None:
             together(*lists, *large_puts)
             stored = node.load("fill", 120, size=500, keys=500_000, in_flight=512)
             together(*lists, *large_puts, partial(node.load, "put", 10, size=500, keys=100_000, in_flight=512))
-            session.record(cluster, "512 MiB: keys of 500 bytes accepted", stored.ok)
+            session.record_rate(cluster, "512 MiB: keys of 500 bytes accepted", stored.ok)
             session.record(cluster, "512 MiB: nodes that no longer serve", int(not node.serves()), at_most=0)

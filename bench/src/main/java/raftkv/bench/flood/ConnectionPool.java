@@ -1,5 +1,6 @@
 package raftkv.bench.flood;
 
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.bootstrap.Bootstrap;
 import io.grpc.netty.shaded.io.netty.buffer.Unpooled;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
@@ -18,9 +19,9 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.address.NodeAddress;
-import raftkv.bench.load.Failure;
 
 /** Persistent HTTP/1.1 connections to one node, one per request in flight, all on one thread. */
 final class ConnectionPool implements AutoCloseable {
@@ -36,11 +37,6 @@ final class ConnectionPool implements AutoCloseable {
   private final int timeoutSeconds;
   private final String timeoutHeader;
 
-  /** Gets the body of a response with status 200, or the failure. Called on the pool's thread. */
-  interface Receiver {
-    void received(String body, @Nullable Failure failure);
-  }
-
   ConnectionPool(String endpoint, int timeoutSeconds) {
     this.timeoutSeconds = timeoutSeconds;
     this.timeoutHeader = "\r\nGrpc-Timeout: " + timeoutSeconds + "S";
@@ -48,8 +44,8 @@ final class ConnectionPool implements AutoCloseable {
     this.address = NodeAddress.parse(endpoint);
   }
 
-  /** Sends a request with an ASCII body. Thread-safe. */
-  void post(String path, String body, Receiver receiver) {
+  /** Sends a request with an ASCII body. Thread-safe; the receiver runs on the pool's thread. */
+  void post(String path, String body, Consumer<Status.Code> receiver) {
     if (!loop.inEventLoop()) {
       loop.execute(() -> post(path, body, receiver));
       return;
@@ -74,7 +70,7 @@ final class ConnectionPool implements AutoCloseable {
 
   private final class Connection extends SimpleChannelInboundHandler<FullHttpResponse> {
     private final Channel channel = new NioSocketChannel();
-    private @Nullable Receiver waiting;
+    private @Nullable Consumer<Status.Code> waiting;
 
     void open(String request) {
       channel
@@ -93,7 +89,7 @@ final class ConnectionPool implements AutoCloseable {
                 if (connected.isSuccess()) {
                   send(request);
                 } else {
-                  finish("", new Failure("no connection"));
+                  finish(Status.Code.UNAVAILABLE);
                 }
               });
     }
@@ -105,17 +101,19 @@ final class ConnectionPool implements AutoCloseable {
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, FullHttpResponse response) {
-      int status = response.status().code();
       idle.add(this);
       finish(
-          response.content().toString(StandardCharsets.UTF_8),
-          status == 200 ? null : new Failure("HTTP " + status));
+          switch (response.status().code()) {
+            case 200 -> Status.Code.OK;
+            case 429 -> Status.Code.RESOURCE_EXHAUSTED;
+            default -> Status.Code.UNAVAILABLE;
+          });
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext context) {
       idle.remove(this);
-      finish("", new Failure("connection closed"));
+      finish(Status.Code.UNAVAILABLE);
     }
 
     @Override
@@ -123,11 +121,11 @@ final class ConnectionPool implements AutoCloseable {
       var _ = context.close();
     }
 
-    private void finish(String body, @Nullable Failure failure) {
-      Receiver receiver = waiting;
+    private void finish(Status.Code code) {
+      Consumer<Status.Code> receiver = waiting;
       waiting = null;
       if (receiver != null) {
-        receiver.received(body, failure);
+        receiver.accept(code);
       }
     }
   }

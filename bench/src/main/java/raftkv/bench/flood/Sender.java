@@ -5,14 +5,11 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import raftkv.bench.grpc.Channels;
 import raftkv.bench.grpc.Unary;
-import raftkv.bench.load.Failure;
 import raftkv.proto.etcd.KVGrpc;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 
@@ -23,8 +20,6 @@ public final class Sender implements AutoCloseable {
 
   /** A node lets a gRPC connection have this many unary calls in flight. */
   private static final int CALLS_PER_CONNECTION = 1_024;
-
-  private static final Failure TOO_MANY_REQUESTS = new Failure("HTTP 429");
 
   private final Channels channels = new Channels();
   private final ConnectionPool http;
@@ -42,7 +37,7 @@ public final class Sender implements AutoCloseable {
                 (txn, done) -> call(channel, KvServiceGrpc.getTxnMethod(), txn.forKv(), done);
             case PIPELINE -> new Pipeline(channel, channels.loop())::send;
             case ETCD -> (txn, done) -> call(channel, KVGrpc.getTxnMethod(), txn.forEtcd(), done);
-            case JSON -> this::post;
+            case JSON -> (txn, done) -> http.post("/v3/kv/txn", txn.forJson(), done);
           });
     }
   }
@@ -50,10 +45,6 @@ public final class Sender implements AutoCloseable {
   /** Starts a call. OVERLOADED is UNAVAILABLE in kv.v1, and RESOURCE_EXHAUSTED in etcd's API. */
   public void send(Transaction txn, Consumer<Status.Code> done) {
     links.get((int) (sent.getAndIncrement() % links.size())).accept(txn, done);
-  }
-
-  ScheduledExecutorService timers() {
-    return channels.loop();
   }
 
   private static <Q> void call(
@@ -66,19 +57,6 @@ public final class Sender implements AutoCloseable {
             .whenComplete((response, thrown) ->
                 done.accept(
                     thrown == null ? Status.Code.OK : Status.fromThrowable(thrown).getCode()));
-  }
-
-  private void post(Transaction txn, Consumer<Status.Code> done) {
-    http.post("/v3/kv/txn", txn.forJson(), (body, failure) -> done.accept(codeOf(failure)));
-  }
-
-  private static Status.Code codeOf(@Nullable Failure failure) {
-    if (failure == null) {
-      return Status.Code.OK;
-    }
-    return failure.equals(TOO_MANY_REQUESTS)
-        ? Status.Code.RESOURCE_EXHAUSTED
-        : Status.Code.UNAVAILABLE;
   }
 
   /** Closes the connections, which cancels all calls. */

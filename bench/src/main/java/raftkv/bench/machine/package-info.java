@@ -1,4 +1,4 @@
-/** Starts servers and manages their data directories. It does not depend on loads. */
+/** Starts servers and commands. */
 @NullMarked
 package raftkv.bench.machine;
 

@@ -270,7 +270,12 @@ public final class NodeProcess {
     if (isRunning()) {
       throw new IllegalStateException("node " + id + " is still running");
     }
-    try (Stream<Path> files = Files.walk(dataDirectory())) {
+    deleteTree(dataDirectory());
+  }
+
+  /** Deletes a directory with its contents. */
+  public static void deleteTree(Path directory) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }

@@ -23,9 +23,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import raftkv.bench.machine.Launcher;
-import raftkv.bench.machine.Processes;
 import raftkv.cli.CleanEnvironment;
 import raftkv.e2e.cluster.Installation;
+import raftkv.e2e.cluster.NodeProcess;
 import raftkv.proto.etcd.MaintenanceGrpc;
 import raftkv.proto.etcd.StatusRequest;
 import raftkv.proto.etcd.WatchGrpc;
@@ -257,6 +257,8 @@ final class Server implements AutoCloseable {
       return;
     }
     process.destroyForcibly().onExit().join();
-    Processes.remove(directory);
+    if (Files.exists(directory)) {
+      NodeProcess.deleteTree(directory);
+    }
   }
 }
