@@ -26,6 +26,8 @@ FULL = 0.9
 BULK_KEYS = 1000
 CONNECTIONS = 12_000
 MIB = 1 << 20
+# The volumes' speed for each heap in MiB. They keep all that was ever written in memory, so add no pair.
+MB_PER_SECOND = {256: 10, 512: 125}
 HTTP2_GREETING = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
 # This process may not have the descriptors for two.
 ONE_CROWD = threading.Lock()
@@ -268,7 +270,6 @@ class FullCluster:
     def run(self, mb_per_second: int) -> None:
         self.title = f"{self.heap_mib} MiB, {mb_per_second} MB/s"
         self.speed = GP3._replace(mb_per_second=mb_per_second)
-        self.wrong.clear()
         chosen = rows(self.heap_mib, mb_per_second)
         for name in self.session.chosen(chosen):
             if not ABORTED.is_set():
@@ -414,12 +415,11 @@ def heap(session: Session) -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
     def run(system: System, heap_mib: int) -> None:
-        if speeds := [speed for speed in (125, 10) if session.chosen(rows(heap_mib, speed))]:
+        if session.chosen(rows(heap_mib, MB_PER_SECOND[heap_mib])):
             with session.cluster(system) as cluster:
                 full = FullCluster(session, cluster, heap_mib)
                 full.fill()
-                for speed in speeds:
-                    full.run(speed)
+                full.run(MB_PER_SECOND[heap_mib])
 
     for system in session.systems:
         for title in session.chosen(SCENARIOS):
@@ -427,7 +427,7 @@ def heap(session: Session) -> None:
         # One cluster has the CPU while the other waits for its volumes.
         with ThreadPoolExecutor(2) as pool:
             try:
-                list(pool.map(partial(run, system), (256, 512)))
+                list(pool.map(partial(run, system), MB_PER_SECOND))
             except BaseException:
                 ABORTED.set()
                 raise

@@ -55,7 +55,7 @@ def heading(session: Session) -> str:
 
 
 def published(session: Session) -> str:
-    """Every published figure, in about 70 minutes beside etcd. Writes all.md and timeline.svg; --only chooses cases."""
+    """Every published figure, in about 70 minutes beside etcd. Writes all.txt and timeline.svg. --only names cases."""
     began, sections = time.monotonic(), [heading(session)]
     session.install_tarballs()
     for name in session.chosen(PARTS):
@@ -72,5 +72,5 @@ def published(session: Session) -> str:
         sections += [title, table, *(f"MISSED: {miss}" for miss in own.misses)]
         print(title, table, sep="\n", flush=True)
     report = "\n\n".join([*sections, f"All took {(time.monotonic() - began) / 60:.0f} minutes."])
-    (session.logs / "all.md").write_text(f"{report}\n")
+    (session.logs / "all.txt").write_text(f"{report}\n")
     return report
