@@ -20,7 +20,6 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -203,18 +202,9 @@ class ExhaustiveSearchTest {
   @Tag("long")
   @Tag("release")
   @ParameterizedTest
-  @MethodSource({"largerScenes", "offerScenes"})
+  @MethodSource({"largerScenes", "offerScenes", "largestScenes"})
   @Execution(ExecutionMode.CONCURRENT)
   void staysSafeInEveryStateOfLargerScenes(Scene scene) {
-    exploreAll(scene);
-  }
-
-  @Tag("long")
-  @EnabledIfSystemProperty(named = "exhaustive", matches = "true")
-  @ParameterizedTest
-  @MethodSource("largestScenes")
-  @Execution(ExecutionMode.CONCURRENT)
-  void staysSafeInEveryStateOfTheLargestScenes(Scene scene) {
     exploreAll(scene);
   }
 
