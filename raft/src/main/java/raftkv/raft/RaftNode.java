@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the Raft algorithm for one node: takes inputs, and returns a {@link Ready} that says what to
  * do. Used by one thread only.
  *
- * <p>A node starts as a {@link Follower} without a leader. Its {@link Role} handles the inputs, and
- * calls one of the {@code become} methods here to be replaced. These are all transitions. A
+ * <p>A node starts as a {@link Follower} without a leader. Its {@link Role} handles most inputs,
+ * and only the {@code become} methods here replace it. The table has all the transitions. A
  * pre-candidate is a {@link Candidate} that asks whether it would win, without raising its term.
  *
  * <pre>
@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  * pre-candidate  candidate      a majority would elect it
  * pre-candidate  pre-candidate  its timer expires
  * pre-candidate  leader         late votes complete the election that it has given up
- * pre-candidate  follower       a majority refuses, it gives way to a rival, or it grants a vote
+ * pre-candidate  follower       too many refuse, it gives way to a rival, or it grants a vote
  *
  * candidate      leader         a majority has voted for it, and its own vote is durable
  * candidate      pre-candidate  its timer expires
  *
  * either of them follower       it hears from this term's leader, or installs a snapshot
  * leader         follower       no majority has responded for too long
- * any other role follower       it sees a higher term, learns of its removal, or may no longer
+ * all three      follower       it sees a higher term, learns of its removal, or may no longer
  *                               form a cluster
  * </pre>
  *

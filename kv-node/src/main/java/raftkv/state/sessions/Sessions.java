@@ -30,24 +30,28 @@ import raftkv.state.store.HashSum;
  * <p>A client whose write gets no response cannot know whether it was applied, so it sends the
  * write again, with the same client id and sequence number. Both copies may reach the log. {@link
  * #answer} therefore runs when an entry is applied: it executes the first copy, stores the answer
- * in the client's {@link Session}, and returns that answer for every later copy. {@link #cancel}
- * instead seals a number, so that no copy can take effect any more.
+ * in the client's {@link Session}, and returns that answer for every later copy. A refusal is not
+ * stored, so a later copy is judged anew. {@link #cancel} seals a number, so that no copy can take
+ * effect any more.
  *
  * <p>Memory is limited, so something must be forgotten. What is forgotten must never make an old
  * request look new. Each step therefore leaves a smaller record, from which a late copy is refused:
  *
  * <pre>
  * forgotten    when                           what stays                   a late copy gets
- * an answer    the answers exceed a budget    the completed request        ANSWER_FORGOTTEN
+ * an answer    the answers exceed a budget,   the completed request        ANSWER_FORGOTTEN
+ *              unless it is a rejection
  * a request    the client acknowledges it,    the session's floor          SEQ_NUM_TOO_OLD
- *              or it leaves the window
+ *              or a simple session is full
  * a session    there are too many sessions    evictedThrough, and its id   SESSION_EXPIRED
  *                                             in a filter
  * </pre>
  *
  * <p>Once a session has been evicted, an unknown id may be new or evicted. It opens a session only
  * if it is provably new: its {@code session_start} is above {@code evictedThrough}, or it has none
- * and is not in the {@link EvictedIds}.
+ * and the filter of {@link EvictedIds} rules it out. Without a filter, as after a restore, all ids
+ * of the second kind are {@linkplain #isBarred barred}. Only an operator can give up this
+ * protection, with {@link #forgetEvictedIds}.
  *
  * <p>The victim is the least recently used session of one of two rings. Sessions with a single
  * write have a ring of their own, so that a loop of short-lived clients does not evict long-running
