@@ -3,10 +3,9 @@
 #
 #   serial   The default. One at a time, because they run Maven in this tree, install programs or start many nodes.
 #   setup    The same, but it also runs if it has passed before.
-#   apart    It has its own tree or machines. One at a time, beside the serial jobs. All users of Docker's engine are
-#            apart or alone, so none stops it under another.
+#   apart    It has its own tree or machines. One at a time, beside the serial jobs.
 #   spare    It needs only CPU time, and takes what the others leave.
-#   alone    It measures time, so no other job runs.
+#   alone    It measures time, or needs the ports of docker-compose.yml, so no other job runs.
 
 kind = serial
 SHELL = .ci/job
@@ -32,7 +31,7 @@ cloud-programs: test-programs
 	from_debian python3=python3 haproxy=haproxy dnsmasq=dnsmasq-base
 	bench/peers.sh go-client
 
-newest-release: private kind = spare
+newest-release: private kind = setup
 newest-release: ; build_release $(newest)
 
 built = build test-programs
@@ -99,10 +98,11 @@ spring-versions: $(built); without_rebuild e2e/spring/check --all
 windows: build; e2e/windows
 
 ## installed   the packages, an ordinary user's build, Docker, systemd, the Helm chart, and a move from etcd
-apart = newcomer quick-start quick-start-tls systemd kubernetes migration
-installed: packages docker-failover $(apart)
+apart = newcomer systemd kubernetes migration
+docker = quick-start quick-start-tls docker-failover
+installed: packages $(docker) $(apart)
 $(apart): private kind = apart
-docker-failover: private kind = alone
+$(docker): private kind = alone
 newcomer: lab-programs; e2e/newcomer "$$CI_TREE"
 quick-start: $(built)
 	git diff --quiet HEAD || die "commit your changes first, because this job checks a clone"

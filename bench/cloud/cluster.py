@@ -81,7 +81,6 @@ class Result:
     early_p99_ms: float
     later_p99_ms: float
     gap_ms: float
-    mb: float
 
     @property
     def per_second(self) -> float:

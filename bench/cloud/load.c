@@ -48,7 +48,7 @@ static struct call {
   int size, sent, window, unreturned;
   bool answered, ended;
 } calls[MAX_CALLS];
-static long started, first_unsent, succeeded, failed, received_bytes;
+static long started, first_unsent, succeeded, failed;
 static float latencies[MAX_CALLS];
 // The first `early` latencies end with the last call that was due before `early_end`.
 static long early;
@@ -185,7 +185,6 @@ static void count_events(const byte *at, const byte *end) {
 static void on_data(int stream, const byte *body, int size) {
   struct call *call = &calls[stream / 2];
   call->answered |= size > 0;
-  received_bytes += size;
   if (operation == WATCH) count_events(body, body + size);
   if ((call->unreturned += size) > WINDOW_STEP) {
     return_window(stream, call->unreturned);
@@ -320,9 +319,9 @@ static void report(double begin, double stop, bool broke) {
   float later_p99 = p99(early, succeeded);
   float whole_p99 = p99(0, succeeded);
   printf("{\"ok\":%ld,\"failed\":%ld,\"seconds\":%.3f,\"p50_ms\":%.2f,\"p99_ms\":%.2f,\"early_p99_ms\":%.2f,"
-         "\"later_p99_ms\":%.2f,\"gap_ms\":%.0f,\"mb\":%.1f}\n",
+         "\"later_p99_ms\":%.2f,\"gap_ms\":%.0f}\n",
          succeeded, (operation == WATCH ? failed : started - succeeded) + broke, end - begin, latencies[succeeded / 2],
-         whole_p99, early_p99, later_p99, 1e3 * gap, received_bytes / 1e6);
+         whole_p99, early_p99, later_p99, 1e3 * gap);
 }
 
 int main(int argc, char **argv) {

@@ -4,6 +4,8 @@ import base64
 import contextlib
 import itertools
 import re
+import signal
+import threading
 import time
 from collections.abc import Generator
 from functools import partial
@@ -24,7 +26,7 @@ from applications import (
     on_spare_host,
     start_driver,
 )
-from cluster import Cluster, Node, each, seconds_until
+from cluster import Cluster, Node, debian_program, each, seconds_until, together
 from hardware import Host, run
 from outages import OPTIONS, await_health, await_ready, inject
 from session import Session
@@ -59,6 +61,8 @@ CUT_OFF_ROWS = {"cut off, default timeouts": (), "cut off, etcd's timeouts": ETC
 HOLDERS = 18
 # Two TTLs.
 CUT_OFF_SECONDS = 20
+
+PAUSED_WATCH, PAUSE_SECONDS = "paused watch", 50
 
 OUTAGE_WATCHES = 10
 RETURN_SECONDS = 2
@@ -221,11 +225,11 @@ class Surroundings:
 
 
 def hostile(session: Session, faults: list[str]) -> None:
-    """Rounds hit a follower and the leader in turn. The follower is first, because an election renews all leases."""
+    """The faults hit a follower and the leader in turn, and the next round swaps them."""
     with session.clusters(*OPTIONS, *ETCD_TIMEOUTS, spare=4) as [cluster], contextlib.ExitStack() as undo:
         around = Surroundings(undo, cluster)
         for number, fault in itertools.product(range(session.rounds), faults):
-            around.suffer(session, "leader" if number % 2 else "follower", fault)
+            around.suffer(session, "leader" if (number + FAULTS.index(fault)) % 2 else "follower", fault)
 
 
 def cut_off(session: Session, row: str) -> None:
@@ -243,6 +247,42 @@ def cut_off(session: Session, row: str) -> None:
                 time.sleep(CUT_OFF_SECONDS)
             for group in groups.values():
                 session.record(cluster, f"{row}, {group.title}: lost locks", group.close(began).lost_locks, at_most=0)
+
+
+def pause_watch(session: Session, cluster: Cluster, port: int) -> None:
+    key = f"watched-{port}"
+
+    def put(value: str) -> str:
+        body = {name: base64.b64encode(text.encode()).decode() for name, text in (("key", key), ("value", value))}
+        return cluster.leader().post("/v3/kv/put", body)["header"]["revision"]
+
+    command = debian_program("etcdctl"), "--endpoints", endpoints(cluster, port), "watch", key, "--rev", put("before")
+    with on_spare_host(cluster, "etcdctl", *command) as etcdctl:
+
+        def prints(value: str) -> bool:
+            limit = threading.Timer(20, etcdctl.kill)
+            limit.start()
+            found = f"{value}\n" in (etcdctl.stdout or ())
+            limit.cancel()
+            return found
+
+        if not prints("before"):
+            raise RuntimeError(f"etcdctl does not watch {cluster.name}")
+        etcdctl.send_signal(signal.SIGSTOP)
+        time.sleep(PAUSE_SECONDS)
+        put("during")
+        etcdctl.send_signal(signal.SIGCONT)
+        missed = int(not prints("during"))
+        put("after")
+        missed += not prints("after")
+    name = "the client port" if port == CLIENT_PORT else "--port"
+    session.record(cluster, f"etcdctl watch on {name}, paused: missed events", missed, at_most=0)
+
+
+def paused_watches(session: Session) -> None:
+    with session.clusters(*OPTIONS, spare=1) as [cluster]:
+        each(cluster.founders, await_ready)
+        each((PORT, CLIENT_PORT), partial(pause_watch, session, cluster))
 
 
 def refused_connections(node: Node) -> int:
@@ -296,12 +336,14 @@ def outage(session: Session) -> Generator[None]:
 
 
 def surroundings(session: Session) -> None:
-    """Faults with bad DNS, a random balancer and a thin link; locks on a cut-off node; an outage of --seconds."""
+    """Faults with bad DNS, a random balancer and a thin link; a cut-off node; a paused watcher; a long outage."""
     if len(session.systems) > 1:
         raise SystemExit("this case runs only this tree")
     resolve_on_loopback(session.work)
     with outage(session) if session.chosen(["outage"]) else contextlib.nullcontext():
-        if rows := session.chosen(CUT_OFF_ROWS):
-            each(rows, partial(cut_off, session))
+        light = {row: partial(cut_off, session, row) for row in CUT_OFF_ROWS}
+        light[PAUSED_WATCH] = partial(paused_watches, session)
+        if rows := session.chosen(light):
+            together(*(light[row] for row in rows))
         if faults := session.chosen(FAULTS):
             hostile(session, faults)

@@ -4,7 +4,7 @@
 s3_key=writer
 s3_secret=secret-of-the-writer
 
-# s3_command DIRECTORY ADDRESS [OPTION...]: sets the array command_line. S3 is on port 8333. The user reader cannot write.
+# s3_command DIRECTORY ADDRESS: sets the array command_line. S3 is on port 8333. The user reader cannot write.
 s3_command() {
   # Its parts talk through sockets in /tmp that are named after their ports, so two servers with the same ports would mix.
   local port=$((10000 + RANDOM % 2500 * 4))
@@ -18,7 +18,7 @@ END
   command_line=(weed -logtostderr server -dir "$1" -ip "$2" -ip.bind "$2" -master.telemetry=false -volume.max 100
     -master.volumeSizeLimitMB 1000 -filer.localSocket "$1/filer.sock" -s3 -s3.localSocket "$1/s3.sock" -s3.port.iceberg 0
     -master.port "$port" -volume.port $((port + 1)) -filer.port $((port + 2)) -s3.port.grpc $((port + 3))
-    -s3.config "$1/users.json" "${@:3}")
+    -s3.config "$1/users.json")
 }
 
 # s3_variables URL: prints what points the AWS SDK at that server, and at no other.

@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -89,9 +88,7 @@ class EtcdMetricsTest {
   void residentMemoryIsMeasuredWhereTheSystemReportsIt() {
     double bytes = sum(1, "process_resident_memory_bytes");
 
-    // Wine shows the file of one of its own processes, which is smaller than any JVM.
-    long least = OS.WINDOWS.isCurrentOs() ? 0 : 10_000_000;
-    assertThat(bytes > least).isEqualTo(Files.exists(Path.of("/proc/self/status")));
+    assertThat(bytes > 10_000_000).isEqualTo(Files.exists(Path.of("/proc/self/status")));
   }
 
   @Test

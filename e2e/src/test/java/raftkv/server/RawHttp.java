@@ -104,9 +104,9 @@ public final class RawHttp implements AutoCloseable {
   /** Passes on each chunk as it arrives, or a body without chunks as a whole. */
   public void readBody(Response head, Pieces pieces) throws IOException {
     for (String header : head.headers()) {
-      if (header.startsWith(LENGTH)) {
+      if (header.regionMatches(true, 0, LENGTH, 0, LENGTH.length())) {
         pieces.accept(text(Integer.parseInt(header.substring(LENGTH.length()))));
-      } else if (header.equals("Transfer-Encoding: chunked")) {
+      } else if (header.equalsIgnoreCase("Transfer-Encoding: chunked")) {
         for (String chunk = chunk(); !chunk.isEmpty(); chunk = chunk()) {
           pieces.accept(chunk);
         }

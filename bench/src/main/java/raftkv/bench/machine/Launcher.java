@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.StringJoiner;
 
-/** Starts a node, an etcd member or another server, for benchmarks and end-to-end tests. */
+/** Starts a node, an etcd member or another server, for end-to-end tests. */
 public final class Launcher {
   private final ProcessBuilder builder;
 

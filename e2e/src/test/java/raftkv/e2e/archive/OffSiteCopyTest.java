@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import raftkv.archive.ArchiveWriter;
 import raftkv.archive.FileName;
 import raftkv.bucket.BucketUrl;
 
@@ -151,6 +152,19 @@ class OffSiteCopyTest {
     idle(Site.HOUR);
 
     assertThat(uploadsInFiveMinutes() - whileRefused).isEqualTo(300 / 10 - 300 / 12);
+  }
+
+  @Test
+  @Tag("long")
+  void oneWriteASecondTakesAtMost30000RequestsADay() {
+    site.mergeFiles = ArchiveWriter.MERGE_FILES;
+    site.restart();
+    site.run(10 * MINUTE, 1);
+    long before = site.bucket.requests;
+
+    site.run(30 * MINUTE, 1);
+
+    assertThat((site.bucket.requests - before) * 48).isBetween(10_000L, 30_000L);
   }
 
   private long uploadsInFiveMinutes() {

@@ -67,7 +67,7 @@ final class NginxRun extends ExamplesFixture {
     CompletableFuture<Long> reads =
         CompletableFuture.supplyAsync(this::readFilesUntilOver, task -> new Thread(task).start());
     try {
-      for (int number = 1; number <= DEPLOYS; number++) {
+      for (int number = 1; number <= DEPLOYS || mustHitAnExport(number); number++) {
         Job sync = deploy(number);
         if (number == DEPLOYS / 2) {
           nodes.get(client().get("any").by().leaderId() - 1).kill();
@@ -76,7 +76,7 @@ final class NginxRun extends ExamplesFixture {
         }
         sync.awaitSuccess();
         // Some deploys overtake the reload of the previous one.
-        if (number % 10 < 7 || number == DEPLOYS) {
+        if (number % 10 < 7 || number >= DEPLOYS) {
           awaitServed(number);
         }
       }
@@ -84,8 +84,8 @@ final class NginxRun extends ExamplesFixture {
       isOver = true;
     }
     System.out.printf(
-        "%d deploys, %d exports killed midway, %d whole files read%n",
-        DEPLOYS, exportsKilledMidway, reads.join());
+        "%d exports killed midway, %d whole files read%n",
+        exportsKilledMidway, reads.join());
     assertThat(exportsKilledMidway).isPositive();
     // A reload that straddles a swap is rejected, and the next one follows.
     assertThat(Files.readAllLines(directory.resolve("nginx.log")))
@@ -93,6 +93,11 @@ final class NginxRun extends ExamplesFixture {
     List<KvEntry> before = stored();
     shell.run("kv-cli sync web/ --from conf --yes");
     assertThat(stored()).isEqualTo(before);
+  }
+
+  /** A kill can come too late, so the run goes on until one has hit, within a limit. */
+  private boolean mustHitAnExport(int number) {
+    return exportsKilledMidway == 0 && number <= 5 * DEPLOYS;
   }
 
   private Job startNginxAndRecipe() throws IOException {

@@ -59,7 +59,7 @@ class RecoveryRun {
       small = opened;
       small.start();
       List<Footprint> baselines = baselines();
-      for (int cycle = 0; cycle == 0 || Instant.now().isBefore(end); cycle++) {
+      for (int cycle = 0; cycle < 5 || Instant.now().isBefore(end); cycle++) {
         fillAndDelete(VALUE_BYTES[cycle % VALUE_BYTES.length]);
         damage(anyNode(), DAMAGED_FILES.get(cycle % DAMAGED_FILES.size()));
         awaitBaselines(baselines);
