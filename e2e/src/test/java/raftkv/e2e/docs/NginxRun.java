@@ -84,8 +84,7 @@ final class NginxRun extends ExamplesFixture {
       isOver = true;
     }
     System.out.printf(
-        "%d exports killed midway, %d whole files read%n",
-        exportsKilledMidway, reads.join());
+        "%d exports killed midway, %d whole files read%n", exportsKilledMidway, reads.join());
     assertThat(exportsKilledMidway).isPositive();
     // A reload that straddles a swap is rejected, and the next one follows.
     assertThat(Files.readAllLines(directory.resolve("nginx.log")))
