@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
+import raftkv.ports.ForwardingDisk;
 
 /**
  * A disk that, while it is told to, refuses every call that needs space or descriptors once. A

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import raftkv.errors.DirectoryNotForced;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
+import raftkv.ports.ForwardingDisk;
 
 /**
  * A disk that ignores one kind of call, as if the code did not make it: {@code force} or {@code

@@ -5,7 +5,7 @@ import java.util.function.Predicate;
 import raftkv.ports.Disk;
 import raftkv.ports.DiskFile;
 import raftkv.ports.DurationHistogram;
-import raftkv.storage.ForwardingDisk;
+import raftkv.ports.ForwardingDisk;
 
 /** Measures how long the disk takes to make the contents of a file durable. */
 public final class MeasuredDisk extends ForwardingDisk {

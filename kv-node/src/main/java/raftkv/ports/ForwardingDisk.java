@@ -1,12 +1,10 @@
-package raftkv.storage;
+package raftkv.ports;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.DirectoryNotForced;
-import raftkv.ports.Disk;
-import raftkv.ports.DiskFile;
 
 /** Passes every call on to another disk. A subclass overrides those that it observes or changes. */
 public abstract class ForwardingDisk implements Disk {
