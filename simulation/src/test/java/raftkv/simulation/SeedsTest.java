@@ -23,7 +23,6 @@ import raftkv.simulation.findings.EventCounts;
  */
 class SeedsTest {
   private static final long FIRST_SEED = Long.getLong("sim.seed", 1);
-  private static final boolean EXHAUSTIVE = Boolean.getBoolean("exhaustive");
   private static final int JOBS = 2;
 
   @BeforeAll
@@ -51,14 +50,15 @@ class SeedsTest {
   @Tag("release")
   @Test
   void hundredsOfSeedsPassAndCoverAllEvents() throws Exception {
-    EventCounts total = run(Scenario.STANDARD, EXHAUSTIVE ? 310 : 130);
-    total.add(run(Scenario.MEMBERS, EXHAUSTIVE ? 60 : 30));
+    EventCounts total = run(Scenario.STANDARD, 130);
+    total.add(run(Scenario.MEMBERS, 30));
     total.add(run(Scenario.USERS, 15));
-    total.add(run(Scenario.RECOVERY, EXHAUSTIVE ? 300 : 123));
+    total.add(run(Scenario.RECOVERY, 300));
 
-    for (EventCounts.Kind kind : EventCounts.Kind.values()) {
-      assertThat(total.of(kind)).as("%s happens in some seed", kind).isPositive();
-    }
+    assertThat(EventCounts.Kind.values())
+        .filteredOn(kind -> total.of(kind) == 0)
+        .as("events that happen in no seed")
+        .isEmpty();
   }
 
   private static EventCounts run(Scenario scenario, long seeds) throws Exception {
