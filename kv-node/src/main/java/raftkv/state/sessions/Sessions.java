@@ -31,8 +31,8 @@ import raftkv.state.store.HashSum;
  * write again, with the same client id and sequence number. Both copies may reach the log. {@link
  * #answer} therefore runs when an entry is applied: it executes the first copy, stores the answer
  * in the client's {@link Session}, and returns that answer for every later copy. A refusal is not
- * stored, so a later copy is judged anew. {@link #cancel} seals a number, so that no copy can take
- * effect any more.
+ * stored, so a later copy is checked again. {@link #cancel} seals a number, so that no copy can
+ * take effect any more.
  *
  * <p>Memory is limited, so something must be forgotten. What is forgotten must never make an old
  * request look new. Each step therefore leaves a smaller record, from which a late copy is refused:
