@@ -4,13 +4,13 @@ import io.grpc.Status;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import raftkv.bench.report.Spread;
 
 /**
  * Repeats a small request at a fixed rate, whether or not earlier ones have completed. Latency
@@ -22,7 +22,7 @@ public final class Bystander {
    *
    * @param millis the latencies of all requests, including the failed ones
    */
-  public record Result(Spread millis, List<Status> failures) {}
+  public record Result(DoubleSummaryStatistics millis, List<Status> failures) {}
 
   private record Sample(double millis, Status status) {}
 
@@ -65,7 +65,7 @@ public final class Bystander {
     CompletableFuture.runAsync(timer::shutdownNow, timer).join();
     List<Sample> all = samples.stream().map(CompletableFuture::join).toList();
     return new Result(
-        Spread.of(all.stream().mapToDouble(Sample::millis)),
+        all.stream().mapToDouble(Sample::millis).summaryStatistics(),
         all.stream().map(Sample::status).filter(status -> !status.isOk()).toList());
   }
 }

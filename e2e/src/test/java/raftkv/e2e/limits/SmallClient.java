@@ -52,10 +52,10 @@ final class SmallClient {
     assertThat(result.failures().stream().map(Status::toString).distinct().limit(3))
         .as("failures of %s", name)
         .isEmpty();
-    assertThat(result.millis().most())
+    assertThat(result.millis().getMax())
         .as("longest request of %s, in ms", name)
         .isLessThan(MAX_LATENCY_MILLIS);
-    watch.awaitEvents(result.millis().count());
+    watch.awaitEvents(result.millis().getCount());
     connection.revoke(lease).join();
   }
 }
