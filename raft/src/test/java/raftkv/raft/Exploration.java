@@ -73,10 +73,6 @@ final class Exploration {
     return steps;
   }
 
-  int deepest() {
-    return deepest;
-  }
-
   /** The highest index that was committed in any state. */
   long highestCommit() {
     return highestCommit;

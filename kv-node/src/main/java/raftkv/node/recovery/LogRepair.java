@@ -59,10 +59,6 @@ final class LogRepair {
     return firstMissing > found.last().index();
   }
 
-  long firstMissing() {
-    return firstMissing;
-  }
-
   /** The first certain position at or after the last missing entry. */
   LogPosition anchor() {
     LogSpan anchor = certain.from(lastMissing);

@@ -29,10 +29,6 @@ public final class AuthRefusals {
     return refusal.details().getOrDefault(Rejection.CAUSE, refusal.reason().name());
   }
 
-  public static Refusal invalidToken() {
-    return new Rejection(Rejection.Reason.STALE_CREDENTIALS, 0).refusal();
-  }
-
   /** Some members would accept peer calls from anybody. The sentence names them. */
   public static Refusal membersOpen(String sentence) {
     return of(Reason.AUTH_CHANGE_REFUSED, "MEMBERS_OPEN", sentence);

@@ -42,13 +42,6 @@ final class WalScript {
     node.close();
   }
 
-  /** Runs the script without the clean end and the last marker. */
-  void runWithoutEnd(Disk disk) {
-    WalFixture node = new WalFixture(disk);
-    node.run();
-    writes(node);
-  }
-
   /** Appends the first write, and waits until it is persisted. */
   void appendOne(WalFixture node) {
     PromisedStates.State now = PromisedStates.State.of(node.recovered);
