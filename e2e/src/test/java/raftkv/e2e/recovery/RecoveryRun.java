@@ -61,7 +61,7 @@ class RecoveryRun {
       List<Footprint> baselines = baselines();
       for (int cycle = 0; cycle < 5 || Instant.now().isBefore(end); cycle++) {
         fillAndDelete(VALUE_BYTES[cycle % VALUE_BYTES.length]);
-        damage(anyNode(), DAMAGED_FILES.get(cycle % DAMAGED_FILES.size()));
+        damage(DAMAGED_FILES.get(cycle % DAMAGED_FILES.size()));
         awaitBaselines(baselines);
         if (cycle % 5 == 4) {
           small.killAndRestartAll();
@@ -122,7 +122,12 @@ class RecoveryRun {
     say("recovered from full disks");
   }
 
-  private void damage(NodeProcess node, String kind) throws IOException {
+  private void damage(String kind) throws IOException {
+    // A node whose disk has not filled up may still have all its values in segments.
+    List<NodeProcess> owners =
+        small.cluster.nodes().stream().filter(each -> !files(each, kind).isEmpty()).toList();
+    assertThat(owners).as("nodes with %s*", kind).isNotEmpty();
+    NodeProcess node = owners.get(random.nextInt(owners.size()));
     node.kill();
     List<File> files = files(node, kind).stream().filter(file -> file.length() > 0).toList();
     assertThat(files).as("%s* on %s", kind, node).isNotEmpty();
