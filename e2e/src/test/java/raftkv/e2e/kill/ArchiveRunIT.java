@@ -40,21 +40,20 @@ import raftkv.e2e.cluster.Cluster;
 import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.Program;
+import raftkv.e2e.cluster.RunsAlone;
 
 /**
  * An archive that is written and copied while the leader and the archiver are killed restores to
  * what the cluster held. The reference is a read of the live cluster at each index.
  *
- * <p>The property {@code rounds} sets the number of rounds. Only then is the loss at the end
- * limited in time, since that depends on the machine.
+ * <p>The property {@code rounds} sets the number of rounds.
  */
-@Tag("long")
+@RunsAlone
 @Tag("release")
 class ArchiveRunIT {
-  private static final boolean IS_FULL = Integer.getInteger("rounds") != null;
   private static final int ROUNDS = Integer.getInteger("rounds", 1);
-  private static final int INDEXES_PER_ROUND = IS_FULL ? 2 : 1;
-  private static final int WRITES_BETWEEN = IS_FULL ? 100 : 40;
+  private static final int INDEXES_PER_ROUND = 2;
+  private static final int WRITES_BETWEEN = 100;
   private static final long SEED = Long.getLong("random.seed", 1);
   private static final Duration MAX_LOSS = Duration.ofSeconds(2);
   private static final String PASSWORD = "secret";
@@ -283,8 +282,6 @@ class ArchiveRunIT {
             + " acknowledged counter writes lost, of the last "
             + loss.toMillis()
             + " ms");
-    if (IS_FULL) {
-      assertThat(loss).isLessThanOrEqualTo(MAX_LOSS);
-    }
+    assertThat(loss).isLessThanOrEqualTo(MAX_LOSS);
   }
 }
