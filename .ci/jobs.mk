@@ -82,7 +82,7 @@ hardware: $(cases)
 $(cases): private kind = alone
 $(cases): build cloud-programs; bench/run $@ --rounds 1 --seconds 60
 
-## programs    the newest release, etcd, Kubernetes, Patroni, nginx, S3, Spring Boot, other languages, and Windows
+## programs    the newest release, etcd, Kubernetes, Helm, Patroni, nginx, S3, Spring Boot, other languages, and Windows
 scripts = s3-outage s3-refusals s3-manual s3-weeks helm
 programs: api upgrade-full languages $(scripts) differential control-plane patroni nginx spring-demo spring-versions windows
 api: build newest-release; e2e/compatibility $(newest)
@@ -97,7 +97,7 @@ spring-demo: $(built); demo/spring.sh
 spring-versions: $(built); without_rebuild e2e/spring/check --all
 windows: build; e2e/windows
 
-## installed   the packages, an ordinary user's build, Docker, systemd, the Helm chart, and a move from etcd
+## installed   the packages, an ordinary user's build, Docker, systemd, the chart on kubelets, and a move from etcd
 apart = newcomer systemd kubernetes migration
 docker = quick-start quick-start-tls docker-failover
 installed: packages $(docker) $(apart)
