@@ -88,7 +88,7 @@ class ArchiveRunIT {
       int archivedCount = load.acknowledged();
       awaitArchived(root, load.lastIndex());
       int passes = copier.finish();
-      load.awaitProgress(WRITES_BETWEEN);
+      writeBeyondMaxLoss(load);
       long destroyedNanos = destroy(cluster, load);
       System.out.printf(
           Locale.ROOT,
@@ -211,6 +211,14 @@ class ArchiveRunIT {
       request = request.after(page);
     } while (!page.nextPageToken().isEmpty());
     return state;
+  }
+
+  /** After a shorter load, even an archiver that saves nothing more would stay within the bound. */
+  private static void writeBeyondMaxLoss(ArchiveLoad load) {
+    long endNanos = System.nanoTime() + 2 * MAX_LOSS.toNanos();
+    while (load.ackNanos(load.acknowledged()) - endNanos < 0) {
+      load.awaitProgress(WRITES_BETWEEN);
+    }
   }
 
   /** Kills all nodes under load, then stops the archiver. Returns the time of the last write. */
