@@ -27,7 +27,7 @@
 
   <properties>
     <!-- The product's version. VersionIT checks the files that cannot refer to it. -->
-    <revision>1.9.0</revision>
+    <revision>1.10.0</revision>
 
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The same commit gives the same jars, byte for byte. -->
