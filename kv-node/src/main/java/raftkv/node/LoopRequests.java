@@ -27,6 +27,7 @@ import raftkv.node.requests.RequestRouters;
 import raftkv.node.snapshots.Snapshots;
 import raftkv.node.turn.AfterTurn;
 import raftkv.node.turn.Inbox;
+import raftkv.node.values.Values;
 import raftkv.ports.EventLoop;
 import raftkv.ports.SnapshotFile;
 import raftkv.ports.Written;
@@ -47,6 +48,7 @@ final class LoopRequests implements Requests {
   private final AfterTurn afterTurn;
   private final LeaseRouter leases;
   private final Members members;
+  private final Values values;
 
   LoopRequests(
       EventLoop loop,
@@ -54,7 +56,9 @@ final class LoopRequests implements Requests {
       Handlers handlers,
       StatusReport report,
       Readiness readiness,
-      AfterTurn afterTurn) {
+      AfterTurn afterTurn,
+      Values values) {
+    this.values = values;
     this.readiness = readiness;
     this.loop = loop;
     this.inbox = inbox;
@@ -132,6 +136,11 @@ final class LoopRequests implements Requests {
   @Override
   public void onContact(Consumer<Contact> listener) {
     loop.execute(() -> readiness.subscribe(listener));
+  }
+
+  @Override
+  public boolean hasLostValues() {
+    return values.hasLosses();
   }
 
   @Override

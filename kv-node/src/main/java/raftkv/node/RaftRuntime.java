@@ -142,7 +142,8 @@ public final class RaftRuntime {
     this.afterTurn = new AfterTurn(inbox);
     this.leases = new Leases(context, ports, routers, random);
     this.handlers = new Handlers(routers, snapshots, leases.router, members);
-    this.requests = new LoopRequests(loop, inbox, handlers, statusReport(), readiness, afterTurn);
+    this.requests =
+        new LoopRequests(loop, inbox, handlers, statusReport(), readiness, afterTurn, values);
   }
 
   private StatusReport statusReport() {

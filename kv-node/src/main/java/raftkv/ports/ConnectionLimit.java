@@ -22,6 +22,15 @@ public interface ConnectionLimit {
     MEMBER
   }
 
+  /**
+   * Why a call is refused.
+   *
+   * @param limit describes the limit that the call exceeds
+   * @param isOwn whether its connection holds a {@linkplain StreamHeap#isLargeShare large share} of
+   *     that limit, so that neither waiting nor another node is likely to help
+   */
+  record Excess(String limit, boolean isOwn) {}
+
   /** The number of connected clients. */
   int clients();
 
@@ -49,9 +58,9 @@ public interface ConnectionLimit {
    *
    * @param reject fails the call if its request has to be dropped before the handler has seen it;
    *     null if the client may send several requests
-   * @return null if the call is admitted, otherwise a description of the limit that it exceeds
+   * @return null if the call is admitted
    */
-  @Nullable String admit(CallKind kind, @Nullable Runnable reject);
+  @Nullable Excess admit(CallKind kind, @Nullable Runnable reject);
 
   /** The stream of the call that is being started; null if the transport has no sockets. */
   @Nullable StreamControl startingStream();

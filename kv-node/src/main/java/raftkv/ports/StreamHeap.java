@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The heap that a node's long-lived calls and watches share. Its limit shrinks as the state and the
- * connections grow. That only refuses new watches and lock waiters; open ones are never ended.
- * Thread-safe.
+ * connections grow. That only refuses new watches and lock waiters. Open ones are never ended: all
+ * nodes are equally full, and their clients would retry without a pause. Thread-safe.
  */
 public final class StreamHeap {
   /** What an idle long-lived call takes. */
@@ -33,5 +33,23 @@ public final class StreamHeap {
    */
   public boolean hasRoomFor(long heldBytes) {
     return used.get() + heldBytes < limit;
+  }
+
+  /** Whether the limit has shrunk so far that the streams exceed it by more than an eighth. */
+  public boolean isOverdrawn() {
+    return used.get() - limit > limit / 8;
+  }
+
+  /** The same as {@link #isLargeShare(long, long)}, for this heap's limit. */
+  public boolean isLargeShare(long heldBytes) {
+    return isLargeShare(heldBytes, limit);
+  }
+
+  /**
+   * Whether a client holds so much of a limit that it counts as the cause of a shortage. Such a
+   * client leaks watches, or wants more than any node admits, so it must not retry.
+   */
+  public static boolean isLargeShare(long held, long limit) {
+    return held >= limit / 4;
   }
 }

@@ -20,6 +20,7 @@ public final class Allowance {
   private long wantedBytes;
   private @Nullable Runnable retry;
   private @Nullable Runnable onClose;
+  private boolean carriesEvents;
   private boolean retained;
   private boolean closed;
 
@@ -29,9 +30,15 @@ public final class Allowance {
     this.cancel = cancel;
   }
 
+  /** Marks this as a stream of events, which {@link OutboundBudget} keeps from the reserve. */
+  public Allowance forEvents() {
+    carriesEvents = true;
+    return this;
+  }
+
   /** Reserves memory for a message. Fails while the window, the share or the budget is full. */
   public boolean tryReserve(long bytes) {
-    return !isWindowFull() && take(bytes, share.accountFor(bytes));
+    return !isWindowFull() && take(bytes, accountFor(bytes));
   }
 
   /**
@@ -39,11 +46,15 @@ public final class Allowance {
    * the window and the connection's share, but not the budget.
    */
   public boolean tryOverdraw(long bytes) {
-    return take(bytes, share.accountFor(bytes))
+    return take(bytes, accountFor(bytes))
         || (share.general.fitsOverdraft(bytes) && take(bytes, share.general))
         || (bytes <= budget.limits().windowBytes()
             && share.reserve.fitsOverdraft(bytes)
             && take(bytes, share.reserve));
+  }
+
+  MemoryPool.@Nullable Account accountFor(long bytes) {
+    return carriesEvents ? share.accountForEvents(bytes) : share.accountFor(bytes);
   }
 
   private boolean take(long bytes, MemoryPool.@Nullable Account account) {

@@ -3,7 +3,7 @@ package raftkv.service;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EventLoop;
 
@@ -21,6 +21,7 @@ import raftkv.ports.EventLoop;
  * unread and one waiting, would block every other client.
  */
 public final class OutboundBudget {
+  private static final int RESERVE_SHARES = 32;
   private static final int WAKEUPS_PER_TASK = 16;
   private static final int STALL_CHECKS_PER_TIMEOUT = 30;
 
@@ -74,7 +75,7 @@ public final class OutboundBudget {
     this.limits = limits;
     long reserveBytes = limits.capacityBytes() / 8;
     this.generalPool = new MemoryPool(limits.capacityBytes() - reserveBytes, 3, 1);
-    this.reservePool = new MemoryPool(reserveBytes, 32, 4);
+    this.reservePool = new MemoryPool(reserveBytes, RESERVE_SHARES, 4);
     this.parkedPool = new MemoryPool(limits.parkedBytes(), 3, 3);
   }
 
@@ -128,6 +129,21 @@ public final class OutboundBudget {
       return modest && reserve.fitsShare(bytes) ? reserve : null;
     }
 
+    /**
+     * The same for events. One write goes to all its watchers, so those that have stopped reading
+     * would drain the reserve together. Large events never use it. Small ones get half of it, and
+     * then one message per connection, while that is a small part of what is left.
+     */
+    MemoryPool.@Nullable Account accountForEvents(long bytes) {
+      boolean sparesReserve =
+          reservePool.used() < reservePool.free()
+              || (reserve.isEmpty() && bytes <= reservePool.free() / RESERVE_SHARES);
+      if (bytes <= limits.smallBytes() && sparesReserve && reserve.fitsShare(bytes)) {
+        return reserve;
+      }
+      return general.fitsShare(bytes) ? general : null;
+    }
+
     void enqueue(Allowance waiter) {
       (waiter.wantedBytes() <= limits.smallBytes() ? smallWaiters : largeWaiters).add(waiter);
       waiting.add(this);
@@ -145,10 +161,10 @@ public final class OutboundBudget {
     }
 
     /** Returns the head of the first queue whose head passes the test, or null. */
-    private @Nullable Allowance head(LongPredicate wantedBytes) {
+    private @Nullable Allowance head(Predicate<Allowance> test) {
       for (Set<Allowance> queue : List.of(smallWaiters, largeWaiters)) {
         Allowance head = queue.isEmpty() ? null : queue.iterator().next();
-        if (head != null && wantedBytes.test(head.wantedBytes())) {
+        if (head != null && test.test(head)) {
           return head;
         }
       }
@@ -191,7 +207,7 @@ public final class OutboundBudget {
   /** Returns the first waiter that fits, and moves its connection to the end of the round. */
   private @Nullable Allowance takeTurn() {
     for (Share share : waiting) {
-      Allowance head = share.head(bytes -> share.accountFor(bytes) != null);
+      Allowance head = share.head(it -> it.accountFor(it.wantedBytes()) != null);
       if (head != null) {
         moveToEnd(share);
         return head;
@@ -217,7 +233,8 @@ public final class OutboundBudget {
     stallCheckPending = false;
     long now = loop.nowNanos();
     boolean poolExhausted =
-        waiting.stream().anyMatch(share -> share.head(bytes -> !generalPool.fits(bytes)) != null);
+        waiting.stream()
+            .anyMatch(share -> share.head(it -> !generalPool.fits(it.wantedBytes())) != null);
     List<Allowance> stalled =
         holders.stream()
             .takeWhile(holder -> holder.isStalled(now))

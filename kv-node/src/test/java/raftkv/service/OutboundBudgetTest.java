@@ -92,6 +92,33 @@ class OutboundBudgetTest {
     assertThat(budget.usedBytes()).isEqualTo(64 * MIB);
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {2_000, 64 << 10, 200_000, 1 << 20})
+  void watchersThatReadNothingLeaveRoomForAGetAndForSmallEvents(long eventBytes) {
+    List<Allowance> watchers =
+        Stream.generate(() -> budget.connect().open(() -> {}).forEvents()).limit(1_000).toList();
+    for (int write = 0; write < 200; write++) {
+      watchers.forEach(watcher -> watcher.tryReserve(eventBytes));
+    }
+    assertThat(budget.usedBytes()).isGreaterThan(55 * MIB);
+
+    assertThat(new Sender(200_000).sent).isTrue();
+    assertThat(budget.connect().open(() -> {}).forEvents().tryReserve(8_000)).isTrue();
+  }
+
+  @Test
+  void aLargeEventWaitsForTheGeneralPoolAndThenFits() {
+    Sender unread = new Sender(56 * MIB);
+    Allowance watcher = budget.connect().open(() -> {}).forEvents();
+    List<Boolean> retries = new ArrayList<>();
+
+    assertThat(watcher.tryReserve((64 << 10) + 1)).isFalse();
+    watcher.whenAvailable(48 * MIB, () -> retries.add(watcher.tryReserve(48 * MIB)));
+    unread.end();
+
+    assertThat(retries).containsExactly(true);
+  }
+
   /** Each connection asks for all that it can get, in calls and in streams. */
   @ParameterizedTest
   @ValueSource(longs = {2_000, 64 << 10, 100_000, 1 << 20, 7 << 20, 14 << 20, 48 << 20})

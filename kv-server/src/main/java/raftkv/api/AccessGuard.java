@@ -1,7 +1,5 @@
 package raftkv.api;
 
-import io.grpc.Attributes;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.StatusRuntimeException;
@@ -28,7 +26,6 @@ final class AccessGuard implements GuardedMethods.Guard {
   private final KvStateMachine machine;
   private final ApiServer.Shared shared;
   private final Authenticator authenticator;
-  private final RefusalLog log;
 
   /** How the API of each service words a refusal. */
   private final Map<String, Function<Refusal, StatusRuntimeException>> wordings;
@@ -40,14 +37,12 @@ final class AccessGuard implements GuardedMethods.Guard {
       ApiServer.Shared shared,
       Map<String, Function<Refusal, StatusRuntimeException>> wordings,
       Authenticator authenticator,
-      RefusalLog log,
       BooleanSupplier isAuditing) {
     this.isAuditing = isAuditing;
     this.node = node;
     this.machine = node.machine();
     this.shared = shared;
     this.authenticator = authenticator;
-    this.log = log;
     this.wordings = wordings;
   }
 
@@ -75,7 +70,6 @@ final class AccessGuard implements GuardedMethods.Guard {
     private final GuardedCall<?, ?> call;
     private final MethodDescriptor<?, ?> method;
     private final AccessRules rule;
-    private final Attributes ends;
     private final CallerIdentity caller;
     private final boolean hasToken;
     private final boolean isInternal;
@@ -85,7 +79,6 @@ final class AccessGuard implements GuardedMethods.Guard {
       this.call = call;
       this.method = call.getMethodDescriptor();
       this.rule = AccessRules.of(method);
-      this.ends = call.getAttributes();
       this.caller = call.caller(node.callers());
       Authenticator.Call presented = CredentialsReader.read(call, headers, caller);
       this.hasToken = !presented.token().isEmpty();
@@ -158,9 +151,7 @@ final class AccessGuard implements GuardedMethods.Guard {
         sentence = rule.removalRefusal(caller, machine.membership());
       }
       if (sentence != null) {
-        log.refused(
-            method.getFullMethodName() + " of " + ends.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
-            sentence);
+        shared.errors().logRefusal(call, sentence);
         return shared.errors().notPermitted(sentence);
       }
       Refusal denial = denial();

@@ -178,10 +178,9 @@ public final class ApiServer {
     List<GuardedMethods.Guard> guards =
         List.of(
             connections,
-            new AccessGuard(node, shared, wordings, services.authenticator(), log, () -> auditing),
+            new AccessGuard(node, shared, wordings, services.authenticator(), () -> auditing),
             connections::keepBackup);
-    return new GuardedMethods(
-        node, shared, log, guards, wordings, new OpenStreams(loop, wordings), all);
+    return new GuardedMethods(node, shared, guards, wordings, new OpenStreams(loop, wordings), all);
   }
 
   /** How each service words a refusal, by its name. */

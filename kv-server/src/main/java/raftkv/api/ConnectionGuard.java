@@ -13,6 +13,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 import raftkv.proto.etcd.AuthGrpc;
 import raftkv.proto.etcd.LeaseGrpc;
 import raftkv.proto.etcd.MaintenanceGrpc;
@@ -73,14 +74,19 @@ final class ConnectionGuard implements GuardedMethods.Guard {
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     CallKind kind = kindOf(method);
     Runnable reject = () -> call.abort(errors.overloaded("memory for incoming requests", method));
-    String exceeded = limit.admit(kind, method.getType().clientSendsOneMessage() ? reject : null);
-    if (exceeded != null) {
+    Excess excess = limit.admit(kind, method.getType().clientSendsOneMessage() ? reject : null);
+    if (excess != null) {
       call.abort(
           kind == CallKind.SHORT
-              ? errors.overloaded(exceeded, method)
-              : errors.tooManyStreams(exceeded));
+              ? errors.overloaded(excess.limit(), method)
+              : errors.tooManyStreams(call, excess.limit(), isEtcdWatch(call) && !excess.isOwn()));
     }
-    return exceeded == null;
+    return excess == null;
+  }
+
+  private static boolean isEtcdWatch(GuardedCall<?, ?> call) {
+    return WatchGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())
+        && !call.isJson();
   }
 
   /** A guard that admits every call. It follows the one that checks the caller's permission. */

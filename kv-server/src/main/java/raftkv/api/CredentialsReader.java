@@ -5,7 +5,7 @@ import raftkv.identity.CallerIdentity;
 import raftkv.service.auth.Authenticator;
 
 /** Collects what a call presents: its token, certificate and address. */
-final class CredentialsReader {
+public final class CredentialsReader {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
   private static final Metadata.Key<String> AUTHORIZATION =
@@ -20,8 +20,8 @@ final class CredentialsReader {
     return new Authenticator.Call(method, token(headers), caller, call.client());
   }
 
-  /** etcd's clients send the bare token. Generic HTTP tools put a scheme before it. */
-  private static String token(Metadata headers) {
+  /** Empty if there is none. etcd's clients send the bare token, and HTTP tools add a scheme. */
+  public static String token(Metadata headers) {
     String value = headers.get(headers.containsKey(TOKEN) ? TOKEN : AUTHORIZATION);
     if (value == null) {
       return "";

@@ -1,5 +1,6 @@
 package raftkv.api;
 
+import io.grpc.Grpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.Status.Code;
@@ -109,14 +110,25 @@ public final class Errors {
     return status(refusal).build();
   }
 
-  /** The error of a long-lived call above the limit. An immediate retry would fail too. */
-  StatusRuntimeException tooManyStreams(String limit) {
-    return new ErrorStatus(
-            Code.RESOURCE_EXHAUSTED,
-            "TOO_MANY_STREAMS",
-            "too many streams and lock waiters: " + limit)
+  /**
+   * Logs that a long-lived call is above the limit, and returns its error.
+   *
+   * @param shouldResume whether etcd's clients should resume it, which they do after UNAVAILABLE
+   */
+  StatusRuntimeException tooManyStreams(
+      GuardedCall<?, ?> call, String limit, boolean shouldResume) {
+    String message = "too many streams and lock waiters: " + limit;
+    logRefusal(call, message);
+    Code code = shouldResume ? Code.UNAVAILABLE : Code.RESOURCE_EXHAUSTED;
+    return new ErrorStatus(code, "TOO_MANY_STREAMS", message)
         .with("outcome", "NOT_APPLIED")
         .build();
+  }
+
+  /** Logs a refusal that the client's library may hide from its user, by retrying. */
+  public void logRefusal(GuardedCall<?, ?> call, String why) {
+    Object remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    log.refused(call.getMethodDescriptor().getFullMethodName() + " of " + remote, why);
   }
 
   /** The error of a call that this caller may not make. */

@@ -80,7 +80,6 @@ public final class GuardedMethods extends HandlerRegistry {
   GuardedMethods(
       ApiServer.Node node,
       ApiServer.Shared shared,
-      RefusalLog log,
       List<Guard> guards,
       Map<String, Function<Refusal, StatusRuntimeException>> wordings,
       OpenStreams streams,
@@ -89,7 +88,7 @@ public final class GuardedMethods extends HandlerRegistry {
     this.budget = shared.service().budget();
     this.errors = shared.errors();
     this.shedding = shared.shedding();
-    this.messages = new MessageGuard(node, errors, log, wordings);
+    this.messages = new MessageGuard(node, errors, wordings);
     this.guards = guards;
     this.streams = streams;
     this.services =

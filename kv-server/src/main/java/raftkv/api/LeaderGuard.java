@@ -81,6 +81,11 @@ public final class LeaderGuard implements ServerInterceptor {
     return guard;
   }
 
+  /** Whether a call has the {@code hasleader} metadata. */
+  public static boolean requiresLeader(Metadata headers) {
+    return "true".equals(headers.get(HAS_LEADER));
+  }
+
   /** Begins or ends turning calls away. */
   public void onContact(Contact now) {
     contact = now;
@@ -90,7 +95,7 @@ public final class LeaderGuard implements ServerInterceptor {
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
-    boolean needsLeader = "true".equals(headers.get(HAS_LEADER));
+    boolean needsLeader = requiresLeader(headers);
     if (!needsLeader && !waits(call.getMethodDescriptor())) {
       return next.startCall(call, headers);
     }

@@ -3,7 +3,6 @@ package raftkv.api;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
-import io.grpc.Grpc;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -32,7 +31,6 @@ import raftkv.proto.kv.v1.KvServiceGrpc;
 final class MessageGuard {
   private final EventLoop loop;
   private final Errors errors;
-  private final RefusalLog log;
   private final RequestParts parts;
   private final Map<String, Function<Refusal, StatusRuntimeException>> wordings;
 
@@ -40,11 +38,9 @@ final class MessageGuard {
   MessageGuard(
       ApiServer.Node node,
       Errors errors,
-      RefusalLog log,
       Map<String, Function<Refusal, StatusRuntimeException>> wordings) {
     this.loop = node.loop();
     this.errors = errors;
-    this.log = log;
     this.parts = new RequestParts(node.machine(), node.requests());
     this.wordings = wordings;
   }
@@ -165,10 +161,7 @@ final class MessageGuard {
     }
 
     private void refuse(Status fault) {
-      Object remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-      log.refused(
-          call.getMethodDescriptor().getFullMethodName() + " of " + remote,
-          String.valueOf(fault.getDescription()));
+      errors.logRefusal(call, String.valueOf(fault.getDescription()));
       call.abort(errors.unreadable(fault, passedOn));
     }
 

@@ -374,7 +374,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   }
 
   @Override
-  public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
+  public @Nullable Excess admit(CallKind kind, @Nullable Runnable reject) {
     return inbound.admit(kind, reject);
   }
 

@@ -4,9 +4,12 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
+import raftkv.monitoring.health.HealthRules;
+import raftkv.monitoring.health.LocalFacts;
 import raftkv.net.NettyLoop;
 import raftkv.ports.EventLoop;
 import raftkv.ports.MemoryPlan;
+import raftkv.ports.StreamHeap;
 import raftkv.raft.Membership;
 import raftkv.state.KvStateMachine;
 import raftkv.storage.values.ValueFiles;
@@ -23,6 +26,7 @@ import raftkv.storage.values.ValueFiles;
 final class ClientLimit {
   private static final Logger LOG = LogManager.getLogger("raftkv.server");
   private static final long INTERVAL_NANOS = 1_000_000_000L;
+  private static final int CHECKS_PER_WARNING = 600;
 
   /**
    * Descriptors for files that are opened later, for backups, and for new connections that may be
@@ -49,6 +53,7 @@ final class ClientLimit {
 
   private final NettyLoop netty;
   private final KvStateMachine machine;
+  private final LocalFacts facts;
   private final long heapBytes;
   private final int bytesPerClient;
 
@@ -58,11 +63,13 @@ final class ClientLimit {
   private int peers;
   private long stateBytes;
   private long usedBytes;
+  private long checksUntilWarning;
 
-  private ClientLimit(NodeHost host, long heapBytes, int shared) {
+  private ClientLimit(NodeHost host, Startup startup, int shared) {
     this.netty = host.netty;
     this.machine = host.machine;
-    this.heapBytes = heapBytes;
+    this.facts = startup.monitoring().health.local();
+    this.heapBytes = startup.dependencies().heapBytes();
     this.bytesPerClient = CONNECTION_BYTES + (netty.certificate() == null ? 0 : TLS_BYTES);
     this.shared = shared;
   }
@@ -76,9 +83,7 @@ final class ClientLimit {
     ValueFiles values = startup.directory().values();
     values.configure(values.fileBytes(), idle);
     int monitors = startup.monitoring().limitConnections(Math.max(MIN_MONITORS, left / 32));
-    ClientLimit limit =
-        new ClientLimit(
-            host, startup.dependencies().heapBytes(), left - valueFiles - monitors - RESERVED);
+    ClientLimit limit = new ClientLimit(host, startup, left - valueFiles - monitors - RESERVED);
     limit.peers = startup.config().peers().size();
     limit.update();
     host.loop.execute(() -> limit.follow(host.loop));
@@ -101,11 +106,20 @@ final class ClientLimit {
     netty.dismissClientsBeyond((int) Math.min(Integer.MAX_VALUE, mostClients() + 8));
     usedBytes =
         (long) bytesPerClient * netty.connections().clients() + netty.inbound().headerTableBytes();
-    netty
-        .inbound()
-        .streamHeap()
-        .setLimit(MemoryPlan.streamsAndWatches(heapBytes, stateBytes + usedBytes));
+    limitStreams();
     loop.schedule(() -> follow(loop), INTERVAL_NANOS);
+  }
+
+  private void limitStreams() {
+    StreamHeap streams = netty.inbound().streamHeap();
+    long limit = MemoryPlan.streamsAndWatches(heapBytes, stateBytes + usedBytes);
+    streams.setLimit(limit);
+    facts.setWatchesExceedHeap(streams.isOverdrawn());
+    if (--checksUntilWarning < 0 && facts.watchesExceedHeap()) {
+      checksUntilWarning = CHECKS_PER_WARNING;
+      String sizes = (streams.usedBytes() >> 20) + " MiB of " + (limit >> 20);
+      LOG.warn("this node has {} (they take {})", HealthRules.WATCHES_EXCEED_HEAP, sizes);
+    }
   }
 
   private void update() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -232,7 +233,20 @@ class DiskValuesTest {
   }
 
   @Test
-  void aDamagedValueCancelsOnlyTheWatchThatNeedsIt() throws Exception {
+  void aValueThatAwaitsRepairEndsTheStreamSoThatItResumes() throws Exception {
+    disk.put("k", 600);
+    disk.damage("k");
+    EtcdWatchClient client = watcher().create(watch());
+    disk.put("k", 600);
+    disk.exhaustRetries();
+
+    assertThat(client.messages).noneMatch(WatchResponse::getCanceled);
+    assertThat(client.status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+  }
+
+  @Test
+  void aLostValueCancelsOnlyTheWatchThatNeedsIt() throws Exception {
+    node.requests.hasLostValues = true;
     disk.put("k", 600);
     disk.damage("k");
     EtcdWatchClient client = watcher().create(watch()).create(watch().setPrevKv(false));

@@ -22,8 +22,12 @@ final class EtcdWatchClient extends ClientCall.Listener<WatchResponse> {
   Status status;
 
   EtcdWatchClient(Channel channel, int toRead) {
+    this(channel, toRead, new Metadata());
+  }
+
+  EtcdWatchClient(Channel channel, int toRead, Metadata headers) {
     call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-    call.start(this, new Metadata());
+    call.start(this, headers);
     call.request(toRead);
   }
 

@@ -189,9 +189,9 @@ class EtcdWatchTest {
     EtcdWatchClient third = reading(ALL).create(large);
 
     assertThat(first.last().getCancelReason()).contains("watches on this stream");
-    assertThat(third.last().getCancelReason()).contains("watches on this node");
+    assertThat(third.status.getDescription()).contains("watches on this node");
     first.cancel(0);
-    assertThat(third.create(large).last().getCanceled()).isFalse();
+    assertThat(reading(ALL).create(large).last().getCanceled()).isFalse();
   }
 
   /** Each of these takes 1 KiB while it is quiet. */
@@ -208,7 +208,7 @@ class EtcdWatchTest {
     assertThat(other.last().getCanceled()).isFalse();
 
     service.streamHeap.setLimit(1 << 10);
-    assertThat(reading(ALL).create(watch).last().getCanceled()).isTrue();
+    assertThat(reading(ALL).create(watch).status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(service.watches.count()).isEqualTo(5);
     leaking.call.cancel("gone", null);
     other.cancel(0);

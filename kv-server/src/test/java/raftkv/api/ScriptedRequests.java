@@ -69,6 +69,7 @@ final class ScriptedRequests implements Requests {
   private boolean ending;
 
   long nowNanos = NOW;
+  boolean hasLostValues;
   long configurationIndex;
   String leaderAddress = "";
 
@@ -166,7 +167,16 @@ final class ScriptedRequests implements Requests {
   }
 
   void loseContact() {
-    contactListeners.forEach(listener -> listener.accept(Contact.LOST));
+    report(Contact.LOST);
+  }
+
+  void report(Contact contact) {
+    contactListeners.forEach(listener -> listener.accept(contact));
+  }
+
+  @Override
+  public boolean hasLostValues() {
+    return hasLostValues;
   }
 
   /** Reports that the node was removed or, with null, that it serves again. */

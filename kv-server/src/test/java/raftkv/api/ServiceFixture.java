@@ -149,14 +149,13 @@ final class ServiceFixture implements AutoCloseable {
 
   /** Serves a test's own handlers behind the {@link AccessGuard}, which the others run without. */
   ManagedChannel serveWithAccessGuard(ServerServiceDefinition service) {
-    AccessGuard guard = new AccessGuard(node, shared, wordings, authenticator, log, () -> false);
+    AccessGuard guard = new AccessGuard(node, shared, wordings, authenticator, () -> false);
     return serve(List.of(guard), List.of(service));
   }
 
   private ManagedChannel serve(
       List<GuardedMethods.Guard> guards, List<ServerServiceDefinition> services) {
-    GuardedMethods methods =
-        new GuardedMethods(node, shared, log, guards, wordings, streams, services);
+    GuardedMethods methods = new GuardedMethods(node, shared, guards, wordings, streams, services);
     String name = InProcessServerBuilder.generateName();
     Server server = methods.serve(InProcessServerBuilder.forName(name).directExecutor());
     try {

@@ -31,7 +31,7 @@ final class UnlimitedConnections implements ConnectionLimit {
   }
 
   @Override
-  public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
+  public @Nullable Excess admit(CallKind kind, @Nullable Runnable reject) {
     return null;
   }
 

@@ -156,7 +156,7 @@ class StatusPageTest {
             Condition.HEALTHY,
             new NodeReport.Replication(id == 2, 5, 100, 93, true),
             "http://kv" + id + ":9101",
-            new NodeReport.Capacity(0, 0, 0, 0, 1 << 10, 3 << 10, 0, 0),
+            new NodeReport.Capacity(0, 0, 0, 0, 1 << 10, 3 << 10, 0, 0, false),
             certificateEndMillis,
             BackupStatus.NONE,
             false,

@@ -113,7 +113,9 @@ class ProtocolDetectorTest {
             .toList();
     calls.subList(0, 4).forEach(call -> assertThat(call.admit(CallKind.LONG_LIVED, null)).isNull());
 
-    assertThat(calls.get(4).admit(CallKind.LONG_LIVED, null)).contains("this node allows 4");
+    assertThat(calls.get(4).admit(CallKind.LONG_LIVED, null))
+        .asString()
+        .contains("this node allows 4");
     calls.get(0).end();
     assertThat(calls.get(4).admit(CallKind.LONG_LIVED, null)).isNull();
   }

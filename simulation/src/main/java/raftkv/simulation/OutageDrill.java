@@ -202,7 +202,7 @@ final class OutageDrill {
         status.condition(),
         replication,
         "",
-        new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, 0),
+        new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, 0, false),
         0,
         BackupStatus.NONE,
         false,

@@ -101,6 +101,11 @@ public interface Requests {
    */
   void onChange(BooleanSupplier task);
 
+  /** Whether a repair has found no intact copy of some damaged value. Called on the loop. */
+  default boolean hasLostValues() {
+    return false;
+  }
+
   /** Returns the data for response headers. */
   NodeHeader header();
 

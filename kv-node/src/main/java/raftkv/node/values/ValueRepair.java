@@ -97,6 +97,10 @@ final class ValueRepair {
     return lost.contains(handle.location());
   }
 
+  boolean hasLosses() {
+    return !lost.isEmpty();
+  }
+
   long damagedCount() {
     return damaged.size();
   }

@@ -73,6 +73,11 @@ public final class Values implements ValueCheck {
     }
   }
 
+  /** Whether the last repair found no intact copy of some value. */
+  public boolean hasLosses() {
+    return repair.hasLosses();
+  }
+
   public NodeStatus.ValueStatus status() {
     return new NodeStatus.ValueStatus(
         ports.values().fileBytes(),

@@ -55,7 +55,7 @@ public final class ClientWatch {
     void compacted(long oldest);
 
     /**
-     * The last call: the next message exceeds the outbound budget or has a damaged value, or the
+     * The last call: the next message exceeds the outbound budget or has a lost value, or the
      * caller has lost its permission.
      */
     void undeliverable(Refusal refusal);
@@ -265,11 +265,11 @@ public final class ClientWatch {
     }
     if (failure == null) {
       receiver.events(batch);
-    } else if (failure.isDamaged()) {
+    } else if (failure.isDamaged() && registry.requests.hasLostValues()) {
       close();
       receiver.undeliverable(failure.refusal());
     } else {
-      // Clients resume a broken stream, but not a cancelled watch.
+      // This passes, as does a repair. Clients resume a broken stream, but not a cancelled watch.
       stream.end(failure.refusal());
     }
   }

@@ -13,6 +13,7 @@ import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
 import raftkv.ports.EventLoop;
+import raftkv.ports.StreamHeap;
 import raftkv.service.Allowance;
 import raftkv.service.LoadedValues;
 import raftkv.service.Responder;
@@ -82,7 +83,7 @@ public final class Subscription extends Subscriber {
 
   Subscription(WatchRegistry registry, Allowance allowance, Listener listener) {
     this.registry = registry;
-    this.allowance = allowance;
+    this.allowance = allowance.forEvents();
     this.listener = listener;
     this.credentials = listener.credentials();
   }
@@ -102,7 +103,7 @@ public final class Subscription extends Subscriber {
       return Outcome.refused(Refusal.overloaded("watches on this stream"));
     }
     if (registry.heapBytes + bytes > registry.limits.nodeBytes()
-        || !registry.heap.hasRoomFor(heapBytes - watches.size() * WatchLimits.BACKLOG_BYTES)) {
+        || !registry.heap.hasRoomFor(quietBytes())) {
       return Outcome.refused(Refusal.overloaded("watches on this node"));
     }
     ClientWatch watch = new ClientWatch(registry, this, request, receiver);
@@ -113,6 +114,18 @@ public final class Subscription extends Subscriber {
     responses.add(new Response(watch::isReadyToStart, watch::start));
     (request.from() == 0 ? linearizable : local).add(watch, deadlineNanos);
     return Outcome.of(watch);
+  }
+
+  /** Whether this stream, with that watch, is itself the cause of a refusal to create it. */
+  public boolean hasLargeShareWith(ClientWatch.Request request) {
+    long bytes = heapBytes + WatchLimits.heapBytes(request.selection().range());
+    return StreamHeap.isLargeShare(bytes, registry.limits.nodeBytes())
+        || registry.heap.isLargeShare(quietBytes());
+  }
+
+  /** What the watches take without their backlogs. */
+  private long quietBytes() {
+    return heapBytes - watches.size() * WatchLimits.BACKLOG_BYTES;
   }
 
   /**

@@ -31,6 +31,7 @@ public final class WatchRegistry {
   private static final long READ_TIMEOUT_NANOS = 5_000_000_000L;
 
   final KvService service;
+  final Requests requests;
   final KvStateMachine machine;
   final EventLoop loop;
   final WatchLimits limits;
@@ -40,7 +41,6 @@ public final class WatchRegistry {
   /** The heap that clients' watches take, including those that have not started. */
   long heapBytes;
 
-  private final Requests requests;
   private final Set<Subscriber> open = new LinkedHashSet<>();
   private final Set<Subscriber> ready = new LinkedHashSet<>();
 

@@ -151,7 +151,7 @@ final class ElectionCalls extends ElectionGrpc.ElectionImplBase {
     /** An upper bound for a response without its key and value. */
     private static final long FRAMING_BYTES = 128;
 
-    private final Allowance allowance = GuardedCall.current().allowance();
+    private final Allowance allowance = GuardedCall.current().allowance().forEvents();
     private final StreamObserver<LeaderResponse> observer;
     private final Responder<LeaderResponse> errors;
 

@@ -12,6 +12,7 @@ import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
 import raftkv.node.contract.Requests;
 import raftkv.node.contract.WriteRequest;
+import raftkv.ports.EventLoop;
 import raftkv.proto.etcd.ResponseHeader;
 import raftkv.raft.ClusterId;
 import raftkv.service.Draft;
@@ -25,6 +26,7 @@ import raftkv.state.model.KvCommand;
 /** Calls the {@link KvService} with the headers and errors of etcd's API. Owned by the loop. */
 final class EtcdNode {
   final Requests requests;
+  final EventLoop loop;
   final KvStateMachine machine;
   final KvService service;
   final Errors errors;
@@ -32,6 +34,7 @@ final class EtcdNode {
 
   EtcdNode(ApiServer.Node node, ApiServer.Shared shared) {
     this.requests = node.requests();
+    this.loop = node.loop();
     this.machine = node.machine();
     this.service = shared.service();
     this.errors = shared.errors();

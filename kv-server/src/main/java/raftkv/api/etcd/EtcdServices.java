@@ -28,7 +28,7 @@ public final class EtcdServices {
         guarded(
             server,
             new KvCalls(node).bindService(),
-            new WatchCalls(node, shared).bindService(),
+            new WatchCalls(node, shared, new CutOffWatches(server)).bindService(),
             new LeaseCalls(node).bindService(),
             new ClusterCalls(node, server.endpoints()).bindService(),
             new MaintenanceCalls(node, server.loop(), server.health().local(), version)

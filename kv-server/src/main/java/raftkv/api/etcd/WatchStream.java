@@ -7,6 +7,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
 import raftkv.api.Errors;
@@ -23,12 +24,28 @@ import raftkv.service.auth.AuthRefusals;
 import raftkv.service.auth.Credentials;
 import raftkv.service.watch.ClientWatch;
 import raftkv.service.watch.Subscription;
+import raftkv.state.store.History;
 import raftkv.state.watch.Batch;
 import raftkv.state.watch.Selection;
 
-/** One call of etcd's Watch: the ids and messages of a {@link Subscription}. Owned by the loop. */
+/**
+ * One call of etcd's Watch: the ids and messages of a {@link Subscription}. Owned by the loop.
+ *
+ * <p>etcd's clients never retry a refused watch, but they resume a stream that ends with
+ * UNAVAILABLE, Go's on its next endpoint. So if this node has no room for a watch:
+ *
+ * <pre>
+ *   the stream                        then                     because
+ *   holds a large share, or is JSON   the watch is refused     no other node would admit it; its
+ *                                                              client has no such retry
+ *   has no other watch                it ends                  it has nothing to lose
+ *   is young                          it ends after a pause    it is still restoring its watches
+ *   is old                            the watch is refused     its client may be leaking watches
+ * </pre>
+ */
 final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Listener {
   private static final long NO_ID = -1;
+  private static final long FROM_NOW = Long.MAX_VALUE;
   private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
   /**
@@ -36,6 +53,12 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
    * read at once, because a write on the same connection would overtake them there.
    */
   private static final int MAX_UNSENT_REFUSALS = 128;
+
+  /** A client has resumed all watches of a stream within this time. */
+  private static final long YOUNG_NANOS = 30_000_000_000L;
+
+  /** While no node has room, as many watches as fit work for this long between two attempts. */
+  private static final long PAUSE_NANOS = 2_000_000_000L;
 
   private final GuardedCall<?, ?> guarded = GuardedCall.current();
   private final Credentials credentials = guarded.credentials();
@@ -45,20 +68,31 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   private final ServerCallStreamObserver<WireMessage> call;
   private final Subscription subscription;
   private final Map<Long, Watcher> watchers = new HashMap<>();
+  private final long openedNanos;
   private long nextId;
+
+  /** Clients match responses to requests by their order, so none may follow an unanswered one. */
+  private boolean isEnding;
 
   WatchStream(
       EtcdNode node,
       ApiServer.Shared shared,
       WatchEvents events,
-      ServerCallStreamObserver<WireMessage> call) {
+      ServerCallStreamObserver<WireMessage> call,
+      Consumer<WatchStream> onEnd) {
     this.node = node;
+    this.openedNanos = node.requests.nowNanos();
     this.errors = shared.errors();
     this.events = events;
     this.call = call;
     this.subscription = shared.watches().subscribe(guarded.allowance(), this);
-    call.setOnCancelHandler(subscription::close);
-    call.setOnCloseHandler(subscription::close);
+    Runnable close =
+        () -> {
+          subscription.close();
+          onEnd.accept(this);
+        };
+    call.setOnCancelHandler(close);
+    call.setOnCloseHandler(close);
     call.disableAutoRequest();
     call.request(MAX_UNSENT_REFUSALS);
   }
@@ -79,7 +113,9 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   private void create(WatchCreateRequest request) {
     Selection selection = selection(request);
     long wanted = request.getWatchId();
-    if (request.getStartRevision() < 0) {
+    if (isEnding) {
+      return;
+    } else if (request.getStartRevision() < 0) {
       refuse(EtcdErrors.COMPACTED.text());
     } else if (selection.range().isEmpty()) {
       refuse("mvcc: watcher range is empty");
@@ -108,6 +144,35 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       nextId++;
     }
     return nextId++;
+  }
+
+  private void onNoRoom(ClientWatch.Request request, String reason) {
+    errors.logRefusal(guarded, reason);
+    boolean isYoung = node.requests.nowNanos() - openedNanos < YOUNG_NANOS;
+    if (guarded.isJson() || subscription.hasLargeShareWith(request)) {
+      refuse(reason);
+    } else if (watchers.isEmpty()) {
+      sendAway(reason);
+    } else if (isYoung) {
+      isEnding = true;
+      node.loop.schedule(() -> sendAway(reason), PAUSE_NANOS);
+    } else {
+      refuse(reason);
+    }
+  }
+
+  /** Ends the stream so that its client resumes it. */
+  void sendAway(String reason) {
+    if (guarded.isOpen()) {
+      guarded.abort(Status.UNAVAILABLE.withDescription(reason).asRuntimeException());
+    }
+  }
+
+  /** Whether a client has compacted the revision at which one of the watches would resume. */
+  boolean isBehindCompaction() {
+    History.View history = node.machine.history();
+    return history != null
+        && watchers.values().stream().anyMatch(watcher -> watcher.resumesAt < history.compacted);
   }
 
   private void refuse(String reason) {
@@ -212,6 +277,9 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     /** The log index up to which all events have been sent. */
     private long sentThrough;
 
+    /** The revision that Go's client would ask for on a new stream. */
+    private long resumesAt;
+
     Watcher(long id, boolean withPrevious) {
       this.id = id;
       this.withPrevious = withPrevious;
@@ -219,6 +287,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
     void open(ClientWatch.Request request) {
       watchers.put(id, this);
+      resumesAt = request.from() == 0 ? FROM_NOW : request.from();
       long deadline = node.requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
       Outcome<ClientWatch> created = subscription.create(request, deadline, this);
       watch = created.result();
@@ -227,7 +296,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
         call.request(1);
       } else {
         watchers.remove(id);
-        refuse(refusal.sentence());
+        onNoRoom(request, refusal.sentence());
       }
     }
 
@@ -241,6 +310,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     @Override
     public void started(long from, boolean available) {
       sentThrough = from - 1;
+      resumesAt = resumesAt == FROM_NOW ? Math.min(sentThrough, node.revision()) : from;
       send(response(id, sentThrough).setCreated(true));
     }
 
@@ -260,6 +330,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
           WireMessage.of(response(id, batch.through()).setFragment(batch.more()).build());
       if (!batch.more()) {
         sentThrough = batch.through();
+        resumesAt = batch.changes().getLast().index() + 1;
       }
       boolean streamed = ValueLoader.isStreamed(batch.bytes(), batch.changes().size());
       WireMessage body =
@@ -277,6 +348,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     @Override
     public void progress(long through) {
       sentThrough = through;
+      resumesAt = through + 1;
       send(response(id, through));
     }
 

@@ -145,7 +145,8 @@ final class HealthMessages {
         status.getStoredLogBytes() + status.getValueFileBytes(),
         status.getDiskFreeBytes(),
         usage.getHistoryAgeMs(),
-        status.getClientIdsUsedPercent());
+        status.getClientIdsUsedPercent(),
+        status.getWatchesExceedHeap());
   }
 
   /** The response without its header. */

@@ -86,6 +86,7 @@ record StatusMessages(ApiServer.Node node) {
         .setTlsRequired(node.endpoints().requireTls())
         .setMonitoringUrl(local.monitoringUrl())
         .setClientPortClosed(local.isClientPortClosed())
+        .setWatchesExceedHeap(local.watchesExceedHeap())
         .setDiskFreeBytes(local.freeDiskBytes())
         .setLastBackupMs(backups.lastBackupMillis())
         .setBackups(HealthMessages.message(backups));

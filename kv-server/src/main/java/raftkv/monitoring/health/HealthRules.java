@@ -20,6 +20,10 @@ import raftkv.units.Ages;
 
 /** Derives the cluster's health from one observation. The only place that judges health. */
 public final class HealthRules {
+  /** What a node has, in its status and in its log. */
+  public static final String WATCHES_EXCEED_HEAP =
+      "more watches and streams than fit beside its data, so writes may stall: raise KV_HEAP, close watches, or delete keys";
+
   static final long CERTIFICATE_WARNING_DAYS = 30;
   private static final int CLIENT_IDS_WARNING_PERCENT = 50;
 
@@ -148,6 +152,9 @@ public final class HealthRules {
     }
     checkCondition(listed, report, available);
     checkCertificate(listed, report.certificateEndMillis());
+    if (report.capacity().watchesExceedHeap()) {
+      add(Kind.WATCHES_EXCEED_HEAP, listed, " has " + WATCHES_EXCEED_HEAP);
+    }
     if (member.movedTo() != null) {
       add(
           Kind.MEMBER_MOVED,

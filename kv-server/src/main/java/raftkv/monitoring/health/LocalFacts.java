@@ -11,6 +11,7 @@ public final class LocalFacts {
   private final BackupTracker backups;
   private volatile long freeDiskBytes;
   private volatile boolean isClientPortClosed;
+  private volatile boolean watchesExceedHeap;
 
   /**
    * Measures the disk for the first time.
@@ -44,6 +45,15 @@ public final class LocalFacts {
 
   public void setClientPortClosed(boolean isClosed) {
     isClientPortClosed = isClosed;
+  }
+
+  /** Whether the watches and streams take clearly more heap than the data leaves them. */
+  public boolean watchesExceedHeap() {
+    return watchesExceedHeap;
+  }
+
+  public void setWatchesExceedHeap(boolean exceed) {
+    watchesExceedHeap = exceed;
   }
 
   public BackupTracker backups() {

@@ -52,6 +52,7 @@ public record NodeReport(
    * @param storedBytes the size of its WAL and value files
    * @param clientIdsPercent how many are used; at 100, new ids without {@code session_start} are
    *     refused
+   * @param watchesExceedHeap whether its streams take clearly more heap than the data leaves them
    */
   public record Capacity(
       long indexBytes,
@@ -61,5 +62,6 @@ public record NodeReport(
       long storedBytes,
       long freeDiskBytes,
       long historyAgeMillis,
-      int clientIdsPercent) {}
+      int clientIdsPercent,
+      boolean watchesExceedHeap) {}
 }

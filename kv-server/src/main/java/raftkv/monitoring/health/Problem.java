@@ -25,6 +25,8 @@ public record Problem(Kind kind, @Nullable NodeId member, String description) {
     MEMBER_LAGGING(HealthState.DEGRADED),
     /** A learner, or a voter that lost its data. */
     MEMBER_NOT_VOTING(HealthState.DEGRADED),
+    /** The data has grown into the heap of watches that were admitted earlier. */
+    WATCHES_EXCEED_HEAP(HealthState.HEALTHY),
     /** The member works, but not at the address that the membership records. */
     MEMBER_MOVED(HealthState.HEALTHY),
     /** The only founder of a cluster that has grown has no other member to ask. */

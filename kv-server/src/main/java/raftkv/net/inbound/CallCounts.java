@@ -2,12 +2,15 @@ package raftkv.net.inbound;
 
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 import raftkv.ports.StreamHeap;
 
 /** The open calls of one connection, or of the whole node. */
 final class CallCounts {
   /** The short calls that a connection may have in flight however busy the node is. */
   static final int GUARANTEED_CALLS = 16;
+
+  private static final String ADVICE = "; close some, use another node, or raise KV_HEAP";
 
   private int streams;
   private int shortCalls;
@@ -38,30 +41,32 @@ final class CallCounts {
     return (long) streams * StreamHeap.CALL_BYTES;
   }
 
-  /** Describes the limit that one more call on this connection would exceed; null if none. */
-  @Nullable String exceededBy(
+  /** The limit that one more call on this connection would exceed; null if none. */
+  @Nullable Excess exceededBy(
       CallKind kind, CallCounts node, InboundLimits limits, StreamHeap heap) {
     return switch (kind) {
       case MEMBER -> null;
       case SHORT ->
           shortCalls >= GUARANTEED_CALLS && node.shortCalls >= limits.streams()
-              ? "this node allows " + limits.streams() + " calls in flight"
+              ? new Excess("this node allows " + limits.streams() + " calls in flight", false)
               : null;
       case LONG_LIVED -> exceededByStream(node, limits.streams());
       case WAITING ->
           heap.hasRoomFor(heapBytes())
               ? exceededByStream(node, limits.streams())
-              : "this node's heap has no room for more; close some, use another node, or raise KV_HEAP";
+              : new Excess(
+                  "this node's heap has no room for more" + ADVICE, heap.isLargeShare(heapBytes()));
       case SESSION -> exceededByStream(node, limits.streams() + limits.streams() / 4);
     };
   }
 
-  private @Nullable String exceededByStream(CallCounts node, int max) {
+  private @Nullable Excess exceededByStream(CallCounts node, int max) {
     if (streams >= max / 2) {
-      return "one connection may have " + max / 2 + "; close some, or open another connection";
+      return new Excess(
+          "one connection may have " + max / 2 + "; close some, or open another connection", true);
     }
     return node.streams >= max
-        ? "this node allows " + max + "; close some, use another node, or raise KV_HEAP"
+        ? new Excess("this node allows " + max + ADVICE, StreamHeap.isLargeShare(streams, max))
         : null;
   }
 }

@@ -4,6 +4,7 @@ import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 import raftkv.raft.Bytes;
 
 /** The only call of an HTTP/1.1 connection, as the node's limits see it. */
@@ -31,8 +32,8 @@ public final class Http1Call implements StartingCall {
 
   /** The request has arrived completely, so it is never dropped with {@code reject}. */
   @Override
-  public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
-    String exceeded = node.tryCount(kind, counts);
+  public @Nullable Excess admit(CallKind kind, @Nullable Runnable reject) {
+    Excess exceeded = node.tryCount(kind, counts);
     if (exceeded == null) {
       counted = kind;
     }

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 import raftkv.raft.Bytes;
 import raftkv.raft.Check;
 
@@ -87,8 +88,8 @@ final class InboundCall implements InboundBudget.Holder, StartingCall {
   }
 
   @Override
-  public @Nullable String admit(CallKind callKind, @Nullable Runnable rejectCall) {
-    String exceeded = connection.admit(callKind);
+  public @Nullable Excess admit(CallKind callKind, @Nullable Runnable rejectCall) {
+    Excess exceeded = connection.admit(callKind);
     kind = exceeded == null ? callKind : null;
     reject = rejectCall;
     if (kind == CallKind.MEMBER) {

@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 import raftkv.ports.StreamControl;
 import raftkv.ports.StreamHeap;
 import raftkv.raft.Check;
@@ -82,8 +83,8 @@ public final class InboundControl {
   }
 
   /** Counts a new call for the node and its connection, or describes the limit that it exceeds. */
-  synchronized @Nullable String tryCount(CallKind kind, CallCounts connection) {
-    String exceeded = connection.exceededBy(kind, calls, limits, streamHeap);
+  synchronized @Nullable Excess tryCount(CallKind kind, CallCounts connection) {
+    Excess exceeded = connection.exceededBy(kind, calls, limits, streamHeap);
     if (exceeded == null) {
       count(kind, connection, 1);
     }
@@ -136,7 +137,7 @@ public final class InboundControl {
   }
 
   /** Implements {@link raftkv.ports.ConnectionLimit#admit}. */
-  public @Nullable String admit(CallKind kind, @Nullable Runnable reject) {
+  public @Nullable Excess admit(CallKind kind, @Nullable Runnable reject) {
     return Check.present(STARTING.get(), "calls start while their headers are read")
         .admit(kind, reject);
   }

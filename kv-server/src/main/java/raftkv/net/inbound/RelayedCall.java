@@ -25,6 +25,7 @@ import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 import raftkv.raft.Bytes;
 
 /**
@@ -77,7 +78,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
   private final ArrayDeque<Arrived> requests = new ArrayDeque<>(1);
   private long arrivalNanos;
   private Listener<Q> handler = AbortableCall.ignoring();
-  private @Nullable String exceeded;
+  private @Nullable Excess exceeded;
   private @Nullable Runnable reject;
   private Runnable onProgress = () -> {};
   private Consumer<String> onOversized = why -> {};
@@ -111,13 +112,13 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
   /** Counts the call, and sends it to the loop. Called on the I/O thread. */
   Listener<InputStream> start(InboundControl inbound, CallKind kind, Metadata headers) {
-    String verdict = transport.open(kind);
+    Excess verdict = transport.open(kind);
     link.toLoop(() -> startHandler(inbound, verdict, headers), HEADER_BYTES);
     transport.askForMore();
     return transport;
   }
 
-  private void startHandler(InboundControl inbound, @Nullable String verdict, Metadata headers) {
+  private void startHandler(InboundControl inbound, @Nullable Excess verdict, Metadata headers) {
     exceeded = verdict;
     ServerCallHandler<Q, A> guarded = method.getServerCallHandler();
     inbound.whileStarting(
@@ -283,7 +284,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
 
   /** The I/O thread has counted the call already, before any of its data arrived. */
   @Override
-  public @Nullable String admit(CallKind kind, @Nullable Runnable rejectCall) {
+  public @Nullable Excess admit(CallKind kind, @Nullable Runnable rejectCall) {
     reject = rejectCall;
     return exceeded;
   }
@@ -347,7 +348,7 @@ final class RelayedCall<Q, A> extends ServerCall<Q, A> implements StartingCall {
     }
 
     /** Returns null if the call is admitted, otherwise the limit that it exceeds. */
-    @Nullable String open(CallKind kind) {
+    @Nullable Excess open(CallKind kind) {
       call.setOnReadyThreshold(1);
       stream.onProgress(() -> link.toLoop(() -> onProgress.run()));
       stream.onOversizedRequest(

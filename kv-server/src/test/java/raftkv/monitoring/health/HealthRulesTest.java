@@ -62,6 +62,17 @@ class HealthRulesTest {
   }
 
   @Test
+  void watchesThatExceedTheHeapAreAWarning() {
+    cluster.node(3).watchesExceedHeap = true;
+
+    assertHealth(
+        HEALTHY,
+        1,
+        "watches_exceed_heap: node 3 has more watches and streams than fit beside its data, so writes"
+            + " may stall: raise KV_HEAP, close watches, or delete keys");
+  }
+
+  @Test
   void founderThatCannotRejoinIsAWarning() {
     cluster.node(1).wouldFormSecondCluster = true;
 

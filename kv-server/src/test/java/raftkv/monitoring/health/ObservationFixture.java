@@ -32,6 +32,7 @@ final class ObservationFixture {
     int clientIdsPercent;
     boolean acceptsPlaintextPasswords;
     boolean wouldFormSecondCluster;
+    boolean watchesExceedHeap;
     @Nullable String movedTo;
 
     void fail(String linkState) {
@@ -52,7 +53,7 @@ final class ObservationFixture {
               Condition.parse(condition),
               new NodeReport.Replication(leads, term, committed, reached, counts),
               "",
-              new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, clientIdsPercent),
+              new NodeReport.Capacity(0, 0, 0, 0, 0, 0, 0, clientIdsPercent, watchesExceedHeap),
               certificateEndMillis,
               new BackupStatus(
                   lastBackupMillis, BackupStatus.NONE.maxAge(), BackupStatus.NONE.archive()),

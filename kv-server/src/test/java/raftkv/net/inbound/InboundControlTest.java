@@ -13,6 +13,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 import raftkv.ports.StreamHeap;
 
 /** The limits on calls and on request memory, with Netty's real flow control. */
@@ -44,6 +45,7 @@ class InboundControlTest {
 
     first.open(CallKind.LONG_LIVED);
     assertThat(first.exceeded).singleElement().asString().contains("one connection may have 20");
+    assertThat(first.exceeded).allMatch(Excess::isOwn);
   }
 
   @Test
@@ -95,6 +97,7 @@ class InboundControlTest {
     open(third, CallKind.LONG_LIVED, 19);
 
     assertThat(third.exceeded).singleElement().asString().contains("this node allows 40");
+    assertThat(third.exceeded).noneMatch(Excess::isOwn);
   }
 
   @Test
@@ -102,18 +105,33 @@ class InboundControlTest {
     control.streamHeap().setLimit(8 * StreamHeap.CALL_BYTES);
     open(first, CallKind.WAITING, 5);
     assertThat(first.exceeded).singleElement().asString().contains("heap has no room");
+    assertThat(first.exceeded).allMatch(Excess::isOwn);
 
     open(second, CallKind.SESSION, 5);
     open(second, CallKind.LONG_LIVED, 1);
     open(second, CallKind.SHORT, 1);
     third.open(CallKind.WAITING);
     assertThat(second.exceeded).isEmpty();
-    assertThat(third.exceeded).hasSize(1);
+    assertThat(third.exceeded).hasSize(1).noneMatch(Excess::isOwn);
 
     second.disconnect();
     third.open(CallKind.WAITING);
     assertThat(third.exceeded).hasSize(1);
     assertThat(control.streamHeap().usedBytes()).isEqualTo(5 * StreamHeap.CALL_BYTES);
+  }
+
+  @Test
+  void streamsAreOverdrawnOnceTheyExceedTheirLimitByAnEighth() {
+    StreamHeap heap = control.streamHeap();
+    open(first, CallKind.WAITING, 9);
+    assertThat(heap.isOverdrawn()).isFalse();
+
+    heap.setLimit(8 * StreamHeap.CALL_BYTES);
+    assertThat(heap.isOverdrawn()).isFalse();
+    heap.setLimit(8 * StreamHeap.CALL_BYTES - 1);
+    assertThat(heap.isOverdrawn()).isTrue();
+    first.disconnect();
+    assertThat(heap.isOverdrawn()).isFalse();
   }
 
   @Test

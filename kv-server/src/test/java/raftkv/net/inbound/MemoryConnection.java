@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import raftkv.ports.ConnectionLimit.CallKind;
+import raftkv.ports.ConnectionLimit.Excess;
 
 /** Both ends of an HTTP/2 connection in memory. Records what would reach gRPC. */
 final class MemoryConnection {
@@ -30,7 +31,7 @@ final class MemoryConnection {
   final Map<Integer, ByteArrayOutputStream> delivered = new TreeMap<>();
 
   final List<InboundCall> calls = new ArrayList<>();
-  final List<String> exceeded = new ArrayList<>();
+  final List<Excess> exceeded = new ArrayList<>();
   final List<Integer> rejected = new ArrayList<>();
   final List<Integer> cancelled = new ArrayList<>();
   boolean handlersRead = true;
@@ -141,10 +142,10 @@ final class MemoryConnection {
         int padding,
         boolean last) {
       calls.add((InboundCall) control.startingStream());
-      String limit =
+      Excess excess =
           control.admit(CallKind.valueOf(headers.get("kind").toString()), () -> rejected.add(id));
-      if (limit != null) {
-        exceeded.add(limit);
+      if (excess != null) {
+        exceeded.add(excess);
       }
     }
 

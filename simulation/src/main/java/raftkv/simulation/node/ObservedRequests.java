@@ -127,6 +127,11 @@ public final class ObservedRequests implements Requests {
   }
 
   @Override
+  public boolean hasLostValues() {
+    return node.hasLostValues();
+  }
+
+  @Override
   public void status(Consumer<NodeStatus> answer) {
     node.status(answer);
   }
