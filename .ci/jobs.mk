@@ -68,7 +68,7 @@ raft-page: build; simulation/plant raft-vote-for-shorter-log; bench/run election
 tests: release-unit-tests release-process-tests client-port kill-run recovery-run deletion large-import large-restore year
 release-process-tests client-port: private kind = alone
 release-unit-tests: $(built); long_unit_tests -Dtest.groups=release -Dtest.excluded.groups=
-release-process-tests: $(built); long_process_tests -Dtest.groups=release -Dtest.excluded.groups= -Dexhaustive=true
+release-process-tests: $(built) cloud-programs; long_process_tests -Dtest.groups=release -Dtest.excluded.groups= -Dexhaustive=true
 client-port: $(built); without_skips without_rebuild e2e/client-port
 kill-run: $(built); process_test KillRunIT -Dkills=20
 recovery-run: $(built); process_test RecoveryRun -Drun.minutes=3

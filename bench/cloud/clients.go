@@ -143,6 +143,8 @@ func obey(words []string) {
 		open(words[2], words[3], must(strconv.Atoi(words[4])), words[1] == "Go-requiring-leader")
 	case "fetch":
 		fetch(words[1], words[2], lastOpened)
+	case "watch":
+		addWatches(words[1])
 	case "pause":
 		pauseMillis.Store(int64(must(strconv.Atoi(words[1]))))
 	case "finish":

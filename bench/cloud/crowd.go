@@ -157,24 +157,25 @@ func get(client *etcd.Client, times int, hasFailed *atomic.Bool) {
 	}
 }
 
-func openWatches(client *etcd.Client, streams, watches int) {
-	for range streams {
-		// Each watcher has a stream of its own.
-		stream := etcd.NewWatcher(client)
-		for range watches {
-			responses := stream.Watch(client.Ctx(), "quiet", etcd.WithCreatedNotify())
-			if first := <-responses; !first.Created || first.Err() != nil {
-				report("crowd", "refused", first.Err())
-				continue
-			}
-			report("crowd", "watching", "quiet")
-			go func() {
-				for response := range responses {
-					report("crowd", "event", len(response.Events))
-				}
-			}()
+// Reports "watching" once all watches are created. While the node has no room, the stream retries.
+func openStream(client *etcd.Client, id string, watches int) {
+	// Each watcher has a stream of its own.
+	stream := etcd.NewWatcher(client)
+	for range watches {
+		responses := stream.Watch(client.Ctx(), "quiet", etcd.WithCreatedNotify())
+		if first := <-responses; !first.Created || first.Err() != nil {
+			report("crowd", "refused", first.Err())
+			return
 		}
+		go func() {
+			for response := range responses {
+				for _, event := range response.Events {
+					report("crowd", fmt.Sprint("event-", len(event.Kv.Value)), id)
+				}
+			}
+		}()
 	}
+	report("crowd", "watching", id)
 }
 
 func arrive(endpoint string) {
@@ -213,7 +214,10 @@ func obeyCrowd(words []string) {
 		var hasFailed atomic.Bool
 		runAll(len(loaders), func(i int) { get(loaders[i], number(words[1]), &hasFailed) })
 	case "watch-quietly":
-		runAll(len(loaders), func(i int) { openWatches(loaders[i], number(words[1]), number(words[2])) })
+		for i := range len(loaders) * number(words[1]) {
+			go openStream(loaders[i%len(loaders)], fmt.Sprint(i), number(words[2]))
+			time.Sleep(time.Millisecond)
+		}
 	case "quiet":
 		for _, endpoint := range strings.Split(words[1], ",") {
 			client := connect(endpoint)

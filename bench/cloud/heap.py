@@ -9,6 +9,7 @@ import socket
 import subprocess
 import threading
 import time
+from collections import Counter
 from collections.abc import Callable, Generator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -374,25 +375,51 @@ def busy_clients(session: Session, system: System, title: str) -> None:
             session.record(full.cluster, f"{title}: {name}", count, at_most=0)
 
 
+def missed_events(node: Node, reports: Reports, size: int) -> int:
+    """Puts a value of this size, which each complete stream must deliver to its four watches."""
+    expected = Counter({stream: 4 for _, stream in reports.of["watching"]})
+
+    def missing() -> int:
+        return (expected - Counter(stream for _, stream in reports.of[f"event-{size}"])).total()
+
+    call(node, "Put", put(b"quiet", size))
+    seconds_until(lambda: not missing(), 30)
+    return missing()
+
+
 def quiet_watches(share: float, session: Session, system: System, title: str) -> None:
-    """Clients want 32,000 watches on 8,000 streams. Then the store is overwritten during slow checkpoints."""
+    """Clients want 32,000 watches on 8,000 streams. Then the store is overwritten during slow checkpoints.
+
+    In a full store, the streams without room retry meanwhile, and get in once the keys are deleted.
+    """
     with crowded_node(session, system, share, 1000) as (full, go, reports):
         [node] = full.cluster.nodes
         go.ask("watch-quietly", 8, 4)
-        watches = len(reports.of["watching"])
+
+        def waiting() -> int:
+            return 8000 - len(reports.of["watching"])
+
+        seconds_until(lambda: not waiting(), 10)
         full.cluster.set_speed(GP3._replace(mb_per_second=20))
         puts = partial(node.load, "put", 30, size=VALUE_BYTES, keys=full.keys, rate=3000)
         written = together(puts, partial(cli, node, "snapshot"))[0]
         assert isinstance(written, Result)
         go.ask("get", 1)
-        call(node, "Put", put(b"quiet", 1))
-        seconds_until(lambda: len(reports.of["event"]) == watches, 30)
+        missed, retrying = missed_events(node, reports, 1), waiting()
         collections = [cause for cause, _ in node.pauses() if cause.startswith("Full")]
-        session.record(full.cluster, f"{title}: watches", watches)
+        if retrying:
+            cli(node, "limits", "--delete-keys", "300000")
+            call(node, "DeleteRange", keys(b"k"))
+            full.cluster.compact()
+            seconds_until(lambda: not waiting(), 60)
+            missed += missed_events(node, reports, 2)
         session.record(full.cluster, f"{title}: puts", written.ok)
+        session.record(full.cluster, f"{title}: p99 of puts, ms", written.p99_ms)
         for name, count, at_most in (
-            ("refused watches", len(reports.of["refused"]), 0 if share < FULL else 24_000),
-            ("missed events", watches - len(reports.of["event"]), 0),
+            ("retrying streams", retrying, 0 if share < FULL else 6000),
+            ("retrying streams fewer than 2,000", 0 if share < FULL else max(0, 2000 - retrying), 0),
+            ("streams that never got in", waiting(), 0),
+            ("missed events", missed, 0),
             ("failed calls", written.failed + len(reports.of["failed"]), 0),
             ("full collections", len(collections), 40),
             ("nodes that ended", len(full.ended()), 0),
@@ -400,11 +427,59 @@ def quiet_watches(share: float, session: Session, system: System, title: str) ->
             session.record(full.cluster, f"{title}: {name}", count, at_most=at_most)
 
 
+def outgrown_watches(session: Session, system: System, title: str) -> None:
+    """The data grows into the heap of 30,000 watches. The node warns before it runs short, and keeps them."""
+    with crowded_node(session, system, 0.01, 1500) as (full, go, reports):
+        [node] = full.cluster.nodes
+        go.ask("watch-quietly", 5, 4)
+        seconds_until(lambda: len(reports.of["watching"]) == 7500, 30)
+
+        def warns() -> bool:
+            return "raise KV_HEAP" in cli(node, "status") and "more watches and streams" in node.log()
+
+        percent, one_percent = 0, full.keys
+        for percent in range(70, 98, 3):
+            full.keys = one_percent * percent
+            full.overwrite(1)
+            if warns():
+                break
+        collections = [cause for cause, _ in node.pauses() if cause.startswith("Full")]
+        session.record(full.cluster, f"{title}: percent full at the warning", percent, at_most=94)
+        session.record(full.cluster, f"{title}: full collections until then", len(collections), at_most=5)
+        session.record(full.cluster, f"{title}: streams that were refused", 7500 - len(reports.of["watching"]), 0)
+        session.record(full.cluster, f"{title}: missed events", missed_events(node, reports, 1), at_most=0)
+        session.record(full.cluster, f"{title}: nodes that ended", len(full.ended()), at_most=0)
+
+
+def stalled_watchers(session: Session, system: System, title: str) -> None:
+    """300 watchers stop reading a key that gets 200 KB five times a second. Another client gets that key."""
+    with crowded_node(session, system, 0.01, 300) as (full, go, reports):
+        [node] = full.cluster.nodes
+        go.ask("watch-quietly", 1, 1)
+        seconds_until(lambda: len(reports.of["watching"]) == 300, 30)
+        go.process.send_signal(signal.SIGSTOP)
+        slowest, failed = 0.0, 0
+        for _ in range(50):
+            failed += call(node, "Put", put(b"quiet", 200_000)) != OK
+            begin = time.monotonic()
+            failed += call(node, "Range", field(1, b"quiet")) != OK
+            slowest = max(slowest, time.monotonic() - begin)
+            time.sleep(0.2)
+        go.process.send_signal(signal.SIGCONT)
+        seconds_until(lambda: len(reports.of["event-200000"]) >= 50 * 300, 60)
+        session.record(full.cluster, f"{title}: slowest get, s", slowest, at_most=5)
+        session.record(full.cluster, f"{title}: failed calls", failed, at_most=0)
+        session.record(full.cluster, f"{title}: missed events", 50 * 300 - len(reports.of["event-200000"]), at_most=0)
+        session.record(full.cluster, f"{title}: nodes that ended", len(full.ended()), at_most=0)
+
+
 # Each of these has a cluster of its own.
 SCENARIOS: dict[str, Callable[[Session, System, str], None]] = {
     "half full: busy clients": busy_clients,
     "half full: quiet watches": partial(quiet_watches, 0.5),
     "90% full: quiet watches": partial(quiet_watches, FULL),
+    "growing store: quiet watches": outgrown_watches,
+    "stalled watchers": stalled_watchers,
     "128 MiB: paused followers": paused_followers,
 }
 

@@ -30,6 +30,15 @@ public final class EtcdPrograms {
     return find("etcdctl", "ETCDCTL_BIN");
   }
 
+  /** The programs of {@code bench/cloud} on etcd's Go client. */
+  public static Path goClient() {
+    Path program = Installation.home().resolve("bench/target/peers/go-client");
+    if (!Files.isExecutable(program)) {
+      abort("no Go client: run bench/peers.sh go-client");
+    }
+    return program;
+  }
+
   /** Installs the client for Node into the build directory, once. Returns its {@code NODE_PATH}. */
   public static Path nodeModules() {
     Path home = Installation.home().resolve("e2e/target/etcd3");

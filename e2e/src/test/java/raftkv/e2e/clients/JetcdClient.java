@@ -50,10 +50,14 @@ final class JetcdClient implements EtcdClient {
   }
 
   static Client connect(List<String> endpoints, @Nullable TlsConfig tls) {
+    return builder(endpoints, tls).build();
+  }
+
+  static ClientBuilder builder(List<String> endpoints, @Nullable TlsConfig tls) {
     String scheme = tls == null ? "http://" : "https://";
     ClientBuilder builder =
         Client.builder().endpoints(endpoints.stream().map(scheme::concat).toArray(String[]::new));
-    return (tls == null ? builder : secured(builder, tls)).build();
+    return tls == null ? builder : secured(builder, tls);
   }
 
   private static ClientBuilder secured(ClientBuilder builder, TlsConfig tls) {

@@ -34,6 +34,9 @@ public final class NodeProcess {
   /** Whether all nodes get a client port, which is then their {@link #endpoint}. */
   private static final boolean USES_CLIENT_PORT = Boolean.getBoolean("test.clientPort");
 
+  /** Another built tree, such as a release's, whose nodes a test runs instead. */
+  private static final @Nullable String HOME = System.getProperty("node.home");
+
   private final int id;
   private final int port;
   private final String name;
@@ -41,7 +44,7 @@ public final class NodeProcess {
   private final List<String> moreOptions;
   private List<String> clusterOptions;
   private @Nullable Process process;
-  private @Nullable Path otherHome;
+  private @Nullable Path otherHome = HOME == null ? null : Path.of(HOME);
   private List<String> programOptions = List.of();
   private String heap = System.getProperty("node.heap", HEAP);
   private int clientPort;
