@@ -157,6 +157,29 @@ func (s store) readPast(count int) feature {
 	}}
 }
 
+// Reads at any of 200 revisions. Since then, the keys were overwritten once, and 250,000 others came and went.
+func (s store) readFarPast(count int) feature {
+	const prefix, rounds = own + "m/", 2500
+	written := s.putAll(prefix, 0, count, s.size)
+	var revisions []int64
+	for i := range 200 {
+		revisions = append(revisions, s.putAll(own, i, i+1, 0))
+	}
+	for round := range rounds {
+		others := own + []string{"a/", "z/"}[round%2]
+		s.putAll(others, round*block, (round+1)*block, 0)
+		must(s.Delete(forever, others, etcd.WithPrefix()))
+		if round == rounds/2 {
+			s.putAll(prefix, 0, count, s.size)
+		}
+	}
+	return feature{call: func(_, _ int) {
+		for _, entry := range s.read(prefix, 0, count, etcd.WithRev(revisions[rand.Intn(len(revisions))])).Kvs {
+			expect("the revision", entry.ModRevision, written)
+		}
+	}}
+}
+
 func (s store) putIf(key string, revision int64, value string) int64 {
 	isUnchanged := etcd.Compare(etcd.ModRevision(key), "=", revision)
 	response := must(s.Txn(forever).If(isUnchanged).Then(etcd.OpPut(key, value)).Else(etcd.OpGet(key)).Commit())
@@ -363,6 +386,7 @@ var features = map[string]func(store, int) feature{
 	"delete": store.deletePrefix, "lease": store.useLease, "renew": store.renew, "lock": store.lock,
 	"notify": store.notify, "watch": store.watch, "replay": store.replay, "v1": store.readV1, "v3": store.readV3,
 	"login": store.logIn, "handshake": store.handshake, "put-beside-snapshots": store.putBesideSnapshots,
+	"far-past": store.readFarPast,
 }
 
 // Each worker makes at least one call, unless the limit on calls is reached.

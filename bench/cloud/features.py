@@ -397,6 +397,7 @@ ROWS = [
     Row("get: 32 in flight", FEW, go("get", FEW.keys, 32), 2),
     Row("list: 10 keys", FEW, go("list", 10)),
     Row("past read: 100 keys at varying revisions", FEW, go("past", 100)),
+    Row("past read: 100 keys, 500,000 changes ago", FEW, go("far-past", 100)),
     Row("transaction: compare and put, 32 in flight", FEW, go("update", 256, 32)),
     Row("transaction: 100 puts, 4 in flight", FEW, go("transact", 100, 4)),
     Row("prefix delete: 10 keys", FEW, go("delete", 10)),

@@ -4,6 +4,7 @@ import static raftkv.state.store.KvView.UNITS_PER_UNDO;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;
@@ -30,11 +31,8 @@ import raftkv.state.store.RangeScan;
  * <p>An index of 0 means the present. So does one after the newest change.
  */
 public final class ReadView {
-  /** Searching the history for one key compares only hashes. */
-  private static final int SEARCHED_PER_UNIT = 256;
-
-  /** Rolling back a narrow range also looks for deletes among the changes that it skips. */
-  private static final int SKIPPED_PER_UNIT = 64;
+  /** A transaction rolls back range by range, until that has cost a unit for this many changes. */
+  private static final int CHANGES_PER_UNIT = 8;
 
   /** A transaction may visit every key this many times, and {@link #SPARE_KEYS} more. */
   private static final int PASSES_PER_TRANSACTION = 2;
@@ -118,40 +116,41 @@ public final class ReadView {
       return cached;
     }
     if (range.isOneKey()) {
-      KvEntry entry = entryAt(index, range.from());
+      KvEntry entry = now.get(range.from());
+      if (entry == null || entry.modIndex() > index) {
+        entry = changes.entryAt(range, entry, index, spendUpTo(ceiling(index)));
+      }
       return KvView.of(entry == null ? List.of() : List.of(entry));
     }
     // A transaction with many ranges must not pay for a pass over the history for each.
-    return rollBack(index, hasRolledBack ? KeyRange.ALL : range);
+    boolean hasManyRanges = hasRolledBack && work > changesAfter(index) / CHANGES_PER_UNIT;
+    return rollBack(index, hasManyRanges ? KeyRange.ALL : range);
   }
 
-  private @Nullable KvEntry entryAt(long index, byte[] key) {
-    KvEntry current = now.get(key);
-    if (current != null && current.modIndex() <= index) {
-      return current;
-    }
-    spend(changesAfter(index) / SEARCHED_PER_UNIT);
-    History.Change next = history().nextChange(key, index);
-    return next == null ? null : next.before();
+  /** No read pays more than for undoing all changes, which {@link NeededValues} relies on. */
+  private long ceiling(long index) {
+    return work + UNITS_PER_UNDO * changesAfter(index);
+  }
+
+  private LongConsumer spendUpTo(long ceiling) {
+    return units -> spend(Math.min(units, ceiling - work));
   }
 
   /**
    * A narrow range gets a tree of its own, so that the cache does not pin the whole index. It skips
-   * most changes, and pays for the others one by one. No range pays more than for undoing them all,
-   * which {@link NeededValues} relies on.
+   * most changes, and pays for the others one by one.
    */
   private KvView rollBack(long index, KeyRange range) {
     long changes = changesAfter(index);
     long keys = now.count(range);
-    long ceiling = work + UNITS_PER_UNDO * changes;
-    spend(KvView.isNarrow(keys, changes) ? keys + changes / SKIPPED_PER_UNIT : ceiling - work);
+    long ceiling = ceiling(index);
+    spend(KvView.isNarrow(keys, changes) ? keys : ceiling - work);
     hasRolledBack = true;
     KvView base =
         keys <= Math.min(changes, now.count() / 2)
             ? KvView.of(now.range(RangeQuery.all(range)).entries())
             : immutableNow.get();
-    KvView entries =
-        base.rolledBack(history(), index, range, units -> spend(Math.min(units, ceiling - work)));
+    KvView entries = base.rolledBack(history(), index, range, spendUpTo(ceiling));
     past.put(index, range, entries, history().spareBytes);
     return entries;
   }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.state.model.Compact;
+import raftkv.state.model.Delete;
 import raftkv.state.model.GrantLease;
 import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvAnswer;
@@ -175,14 +176,38 @@ final class HistoryTest {
     IntStream.range(0, 100).forEach(i -> log.put("own/" + i, "new"));
     IntStream.range(0, 6_300).forEach(i -> log.put("other/" + i, ""));
     RangeQuery own = RangeQuery.all(KeyRange.prefix(bytes("own/")));
-    // Finding the changed keys, skipping 6,400 changes, and undoing 100.
-    long rollBack = 100 + 100 + 100 * KvView.UNITS_PER_UNDO;
+    // Finding the changed keys, and undoing their changes.
+    long rollBack = 100 + 100 * KvView.UNITS_PER_UNDO;
 
     assertThatThrownBy(() -> log.machine.view(rollBack - 1).entriesAt(index, own.range()))
         .isInstanceOf(ReadView.TooMuchWork.class);
     assertThat(log.machine.view(2 * rollBack).range(own, index).entries())
         .hasSize(100)
         .allMatch(entry -> entry.modIndex() <= index);
+  }
+
+  /** The other keys are on both sides, and are older than the read. */
+  @Test
+  void theWorkOfAPastReadHardlyGrowsWithOtherKeysDeletes() throws Rejection {
+    log.unchecked().raised(ModelLimits.withHistory(1L << 30));
+    IntStream.range(0, 100_000).forEach(i -> log.put((i % 2 == 0 ? "a" : "z") + i, ""));
+    IntStream.range(0, 20).forEach(i -> log.put("own/" + i, "old"));
+    long index = log.machine.appliedIndex();
+    for (int i = 0; i < 100_000; i++) {
+      log.apply(new Delete(null, bytes((i % 2 == 0 ? "a" : "z") + i)));
+      if (i % 10_000 == 0) {
+        log.put("own/" + i / 10_000, "new");
+        log.apply(new Delete(null, bytes("own/" + (10 + i / 10_000))));
+      }
+    }
+    RangeQuery own = RangeQuery.all(KeyRange.prefix(bytes("own/")));
+
+    assertThat(log.machine.view(10).get(bytes("own/1").array(), index)).isNotNull();
+    assertThat(log.machine.view(200).get(bytes("own/11").array(), index)).isNotNull();
+    assertThat(log.machine.view(700).get(bytes("absent").array(), index)).isNull();
+    ReadView view = log.machine.view(2_000);
+    assertThat(view.range(own, index).entries()).hasSize(20).allMatch(it -> it.modIndex() <= index);
+    assertThat(view.range(own, index - 1).entries()).as("a second range").hasSize(19);
   }
 
   /** More changes than a turn undoes, read by more readers than are remembered. */

@@ -35,6 +35,9 @@ import raftkv.state.store.KvView;
 final class RandomPastReadsTest {
   private static final int KEYS = 600;
 
+  /** A write counts each change since a read's index as a touched key. */
+  private static final int MAX_CHANGES_IN_A_WRITE = 4_000;
+
   private final TestLog log =
       TestLog.with(KvLimits.DEFAULTS).unchecked().raised(ModelLimits.withHistory(1 << 30));
   private final TreeMap<Long, TreeMap<byte[], KvEntry>> model = new TreeMap<>();
@@ -47,6 +50,9 @@ final class RandomPastReadsTest {
     model.put(log.machine.appliedIndex(), new TreeMap<>(Arrays::compareUnsigned));
     for (int step = 1; step <= 1_200; step++) {
       write();
+      if (seed % 2 == 0 && step % 5 == 0) {
+        churn(random.nextBoolean() ? "a" : "z");
+      }
       if (step % 500 == 0) {
         compact(model.lastKey() - random.nextInt(400));
       }
@@ -79,6 +85,25 @@ final class RandomPastReadsTest {
     assertThat(past.range(RangeQuery.all(range)).entries())
         .extracting(entry -> entry.value().text())
         .containsExactly("old");
+  }
+
+  /** Creates and deletes keys on one side of the others, so that the history has many runs. */
+  private void churn(String prefix) {
+    long index = log.nextIndex();
+    TreeMap<byte[], KvEntry> before = model.lastEntry().getValue();
+    TreeMap<byte[], KvEntry> state = new TreeMap<>(before);
+    List<TxnStep> steps = new ArrayList<>();
+    for (int i = random.nextInt(128); i >= 0; i--) {
+      KvEntry entry = written(bytes(prefix + i).array(), KvValue.text(""), index, null);
+      steps.add(TxnStep.Store.of(bytes(prefix + i), entry.value()));
+      state.put(entry.keyArray(), entry);
+    }
+    log.apply(new Txn(null, branches(steps)));
+    model.put(index, state);
+    model.put(log.nextIndex(), before);
+    log.apply(
+        new Txn(
+            null, branches(List.of(new TxnStep.Remove(KeyRange.prefix(bytes(prefix)), false)))));
   }
 
   /** One transaction of puts and deletes, which begins with a put and changes no key twice. */
@@ -143,6 +168,10 @@ final class RandomPastReadsTest {
     TxnBranches reads =
         branches(queries.stream().<TxnStep>map(query -> new TxnStep.Read(query, index)).toList());
     int way = random.nextInt(4);
+    History.View history = log.machine.history();
+    if (way == 1 && history.end - history.numberOf(index) > MAX_CHANGES_IN_A_WRITE) {
+      way = 0;
+    }
     TxnResult.Branch together =
         switch (way) {
           case 0 -> machine.captureView().transaction(reads);

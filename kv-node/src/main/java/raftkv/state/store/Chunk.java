@@ -1,7 +1,6 @@
 package raftkv.state.store;
 
 import java.util.Arrays;
-import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import raftkv.state.model.KvEntry;
@@ -23,7 +22,13 @@ final class Chunk {
   static final int WRITTEN_BYTES = 6;
   static final int COLUMNS = 7;
 
+  private static final short[] NONE = {};
+
   final long epoch;
+
+  /** If this chunk completes a run: see {@link SortedDeletes}. */
+  short[] sortedDeletes = NONE;
+
   private final long[] numbers;
   private final int[] keyHashes;
   private final @Nullable KvEntry[] entries;
@@ -41,7 +46,9 @@ final class Chunk {
 
   /** Numbers and hashes are written once, before any view includes them, so copies share them. */
   Chunk copy(long newEpoch) {
-    return new Chunk(newEpoch, numbers, keyHashes, entries.clone());
+    Chunk copy = new Chunk(newEpoch, numbers, keyHashes, entries.clone());
+    copy.sortedDeletes = sortedDeletes;
+    return copy;
   }
 
   static int hashOf(byte[] key) {
@@ -80,14 +87,8 @@ final class Chunk {
     return null;
   }
 
-  /** As {@link History.View#visitBackwards}, for some records of this chunk. */
-  void visitBackwards(long from, long end, KeyFilter keys, Consumer<Change> visitor) {
-    int first = (int) (from % SIZE);
-    for (int i = (int) (end - from) - 1; i >= 0; i--) {
-      if (keys.mayContain(keyHashes[first + i]) || entries[2 * (first + i) + 1] == null) {
-        visitor.accept(change(from + i));
-      }
-    }
+  int keyHash(long number) {
+    return keyHashes[(int) (number % SIZE)];
   }
 
   void set(long number, Change change, long[] totals) {

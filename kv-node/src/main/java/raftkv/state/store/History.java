@@ -1,11 +1,12 @@
 package raftkv.state.store;
 
-import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.FormatLevel;
 import raftkv.ports.MemoryPlan;
 import raftkv.raft.Check;
 import raftkv.state.model.ItemHash;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.KvEntry;
 import raftkv.state.model.Limit;
 import raftkv.state.model.ModelLimits;
@@ -27,6 +28,9 @@ public final class History {
 
   /** A record's share of a {@link Chunk}. */
   private static final long RECORD_HEAP_BYTES = 72;
+
+  /** Following one link of a key's changes takes a fraction of the time to scan this many. */
+  private static final int SCANNED_PER_LINK = 2_048;
 
   /** Index 1 forms the cluster, so no key has changed before this index. */
   private static final long FIRST_COMMAND_INDEX = 2;
@@ -102,7 +106,7 @@ public final class History {
 
   /** The changes at one log index, by number. Immutable if it was captured. */
   public static final class View {
-    private final Records.Table table;
+    final Records.Table table;
 
     /** The heap that a node may spend on held changes, and again on caches of the past. */
     public final long spareBytes;
@@ -175,26 +179,41 @@ public final class History {
       return table.search(Chunk.INDEX, index, first, end);
     }
 
-    /** Returns the first change of a key after an index, or null. Scans four bytes per record. */
-    public @Nullable Change nextChange(byte[] key, long index) {
+    /**
+     * Returns the entry that a key had after an index, by the chain of its changes ({@link
+     * RangeChanges}). If that is long, a scan for the key's next change is faster.
+     *
+     * @param current the key's entry after the newest change
+     * @param spend receives the units of work, before that work
+     */
+    public @Nullable KvEntry entryAt(
+        KeyRange key, @Nullable KvEntry current, long index, LongConsumer spend) {
+      long lowest = numberOf(index + 1);
+      KvEntry entry = current;
+      if (current == null || current.createIndex() > index) {
+        long[] firstDelete = {-1};
+        SortedDeletes.visit(this, lowest, key, spend, number -> (firstDelete[0] = number) < 0);
+        entry = firstDelete[0] < 0 ? null : at(firstDelete[0]).before();
+      }
+      if (entry == null || entry.createIndex() > index) {
+        return null;
+      }
+      for (long links = (end - lowest) / SCANNED_PER_LINK; entry.modIndex() > index; links--) {
+        spend.accept(links > 0 ? RangeChanges.UNITS_PER_SEARCH : (end - lowest) / Chunk.SIZE);
+        entry = replacedAfter(key.from(), links > 0 ? entry.modIndex() - 1 : index);
+      }
+      return entry;
+    }
+
+    /** What the key's first change after an index has replaced. Scans four bytes per record. */
+    private KvEntry replacedAfter(byte[] key, long index) {
       int keyHash = Chunk.hashOf(key);
       Change found = null;
       for (long from = numberOf(index + 1); found == null && from < end; from = Chunk.endOf(from)) {
         found = table.chunkOf(from).find(key, keyHash, from, Math.min(end, Chunk.endOf(from)));
       }
-      return found;
-    }
-
-    /**
-     * Visits the deletes and the changes of some keys, from the newest down to a number. It skips
-     * the others without touching their entries. The visitor may add keys.
-     */
-    void visitBackwards(long lowest, KeyFilter keys, Consumer<Change> visitor) {
-      for (long to = end; to > lowest; ) {
-        long from = Math.max(lowest, Chunk.endOf(to - 1) - Chunk.SIZE);
-        table.chunkOf(from).visitBackwards(from, to, keys, visitor);
-        to = from;
-      }
+      return Check.present(
+          found == null ? null : found.before(), "the key existed, and has changed");
     }
   }
 

@@ -1,6 +1,7 @@
 package raftkv.state.store;
 
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
@@ -97,59 +98,61 @@ public final class KvView implements EntrySource {
    * Returns the entries after an earlier index, by undoing the changes since. The result shares the
    * untouched nodes with this view, and is valid as long as this view is.
    *
-   * <p>Most changes are usually outside the range, and their entries have long left the CPU's
-   * caches. They are skipped by hash. That misses no key: going backwards, the first change of each
-   * is either its entry in this view, or a delete.
-   *
    * @param history the changes up to this view
    * @param range the keys to roll back. The result must not be read outside it
-   * @param spend receives the units of work of each change that is not skipped, before that work
+   * @param spend receives the units of work, before that work
    */
   public KvView rolledBack(History.View history, long index, KeyRange range, LongConsumer spend) {
     KvStore past = new KvStore(root);
     long first = history.numberOf(index + 1);
-    boolean isNarrow = isNarrow(count(range), history.end - first);
-    KeyFilter changed = isNarrow ? keysWrittenAfter(index, range) : KeyFilter.full();
-    history.visitBackwards(
-        first,
-        changed,
-        change -> {
-          KvEntry before = change.before();
-          boolean hasEarlierChange = before != null && before.modIndex() > index;
-          boolean isIrrelevant =
-              (hasEarlierChange && change.after() != null) || !range.contains(change.key());
-          spend.accept(isIrrelevant || hasEarlierChange ? 1 : UNITS_PER_UNDO);
-          if (isIrrelevant) {
-            return;
-          }
-          if (hasEarlierChange) {
-            changed.add(change.key());
-          } else if (before == null) {
-            past.remove(change.key());
-          } else {
-            past.put(before);
-          }
-        });
+    if (isNarrow(count(range), history.end - first)) {
+      RangeChanges changes = new RangeChanges(history, first, range, spend);
+      Consumer<History.Change> follow = changes::follow;
+      scan(
+          range,
+          false,
+          entry -> {
+            if (entry.modIndex() > index) {
+              changes.addWriteOf(entry);
+            }
+            return true;
+          });
+      changes.visitBackwards(change -> undo(change, index, range, past, spend, follow));
+    } else {
+      for (long number = history.end - 1; number >= first; number--) {
+        undo(history.at(number), index, range, past, spend, _ -> {});
+      }
+    }
     return past.current();
   }
 
-  /** Whether {@link #rolledBack} skips changes by hash, for a range of that many keys. */
-  public static boolean isNarrow(long keys, long changes) {
-    return keys < changes / MIN_CHANGES_PER_KEY;
+  /** Only a key's first change after the index is undone. Later ones lead to it. */
+  private static void undo(
+      History.Change change,
+      long index,
+      KeyRange range,
+      KvStore past,
+      LongConsumer spend,
+      Consumer<History.Change> follow) {
+    KvEntry before = change.before();
+    if (before != null && before.modIndex() > index) {
+      spend.accept(1);
+      follow.accept(change);
+    } else if (!range.contains(change.key())) {
+      spend.accept(1);
+    } else {
+      spend.accept(UNITS_PER_UNDO);
+      if (before == null) {
+        past.remove(change.key());
+      } else {
+        past.put(before);
+      }
+    }
   }
 
-  private KeyFilter keysWrittenAfter(long index, KeyRange range) {
-    KeyFilter keys = KeyFilter.empty();
-    scan(
-        range,
-        false,
-        entry -> {
-          if (entry.modIndex() > index) {
-            keys.add(entry.keyArray());
-          }
-          return true;
-        });
-    return keys;
+  /** Whether {@link #rolledBack} skips other keys' changes, for a range of that many keys. */
+  public static boolean isNarrow(long keys, long changes) {
+    return keys < changes / MIN_CHANGES_PER_KEY;
   }
 
   /** Returns a view of these entries alone. Their keys have to ascend. */

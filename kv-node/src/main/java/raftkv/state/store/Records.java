@@ -47,6 +47,10 @@ final class Records {
       return chunkOf(number).get(number, column);
     }
 
+    byte[] keyOf(long number) {
+      return chunkOf(number).change(number).key();
+    }
+
     /**
      * Returns the first record with at least that value in an ascending column, or {@code end}. The
      * search gallops, because trimming usually moves by one record.
@@ -101,6 +105,9 @@ final class Records {
   void add(History.Change change, ItemHash hash) {
     owned(end).set(end, change, totals);
     end++;
+    if (end % SortedDeletes.RUN == 0 && end - SortedDeletes.RUN >= first) {
+      owned(end - 1).sortedDeletes = SortedDeletes.sort(table, end - SortedDeletes.RUN);
+    }
     hashes.add(hash);
     StateHash sum = hashes.value();
     totals[Chunk.HASH_HIGH] = sum.high();
