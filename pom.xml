@@ -95,8 +95,11 @@
     <test.jvm.compiler.long>${test.jvm.c1}</test.jvm.compiler.long>
     <!-- Huge pages save page faults. Only Linux knows the option, and it would warn where they are disabled. -->
     <test.jvm.pages>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -Xlog:pagesize=off</test.jvm.pages>
-    <!-- Loads classes without verifying them, and without a full GC each time the metaspace grows. -->
-    <test.jvm.classes>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:MetaspaceSize=128m</test.jvm.classes>
+    <!-- Saves time. The libraries that run in users' JVMs and the example clear this property, because the
+         verifier loads classes that the code never uses, which may be absent there. -->
+    <test.jvm.unverified>-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.unverified>
+    <!-- Avoids a full GC each time the metaspace grows. -->
+    <test.jvm.classes>${test.jvm.unverified} -XX:MetaspaceSize=128m</test.jvm.classes>
     <test.jvm>-Xmx768m -XX:+UseSerialGC ${test.jvm.classes} ${test.jvm.compiler} ${test.jvm.pages} ${test.jvm.native}</test.jvm>
     <!-- How many JVMs run a module's tests. Each one loads and compiles the same code again, which costs more
          than most default tests do. Only the large modules that others wait for get two, because nothing else

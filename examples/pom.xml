@@ -12,6 +12,8 @@
   <properties>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <maven.install.skip>true</maven.install.skip>
+    <!-- The test runs the starter as an application does: verified, and without its optional libraries. -->
+    <test.jvm.unverified/>
     <!-- Spring's classes name annotations that are not on the class path. -->
     <lint.categories>-Xlint:all,-classfile</lint.categories>
   </properties>

@@ -11,6 +11,7 @@
 
   <properties>
     <maven.compiler.release>${library.release}</maven.compiler.release>
+    <test.jvm.unverified/>
   </properties>
 
   <dependencies>

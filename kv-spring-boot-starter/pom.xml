@@ -11,6 +11,7 @@
 
   <properties>
     <maven.compiler.release>${library.release}</maven.compiler.release>
+    <test.jvm.unverified/>
     <maven.compiler.parameters>true</maven.compiler.parameters>
     <!-- Loading Spring and a node takes longer than the tests, so they share one JVM. -->
     <test.forks.long>1</test.forks.long>

@@ -9,6 +9,10 @@
   <artifactId>kv-testing</artifactId>
   <description>A real cluster inside a test's JVM, with a JUnit extension</description>
 
+  <properties>
+    <test.jvm.unverified/>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>raftkv</groupId>
@@ -73,4 +77,27 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!-- For FreshJvmTest: the libraries that a user gets with this one. -->
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>user-class-path</id>
+            <phase>generate-test-resources</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputFile>${project.build.directory}/user-class-path</outputFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -83,6 +83,8 @@ public final class EmbeddedNode {
     if (!settings.options().isEmpty()) {
       override(options, settings.options());
     }
+    // The user configures the log. "console" would make the diagnostics load log4j-core.
+    options.logTo = "both";
     options.id = settings.id();
     options.port = settings.port();
     options.dataDirectory = settings.directory();

@@ -5,44 +5,70 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.io.File;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import raftkv.client.KvClient;
+import raftkv.client.TlsConfig;
 
-/** Runs clusters in a JVM that has none of the optional libraries, and nothing else to do. */
+/**
+ * Runs clusters in a JVM like a user's: it verifies bytecode, has only the libraries that Maven
+ * gives a user, and has nothing else to do.
+ */
 @Tag("long")
 final class FreshJvmTest {
-  private static final Pattern OPTIONAL = Pattern.compile("(log4j-core|log4j-jul|picocli|junit).*");
+  private static final String CLASS_PATH = System.getProperty("java.class.path");
+
+  @TempDir private Path directory;
 
   @Test
-  void clustersInARowLeakNothingAndLetTheJvmExit(@TempDir Path directory) throws Exception {
-    Path temporary = Files.createDirectory(directory.resolve("tmp"));
+  void clustersInARowLeakNothingAndLetTheJvmExit() throws Exception {
+    String clusters = Boolean.getBoolean("exhaustive") ? "50" : "15";
+    run(userClassPath("assertj|awaitility|hamcrest"), Child.class.getName(), clusters);
+  }
+
+  @Test
+  void optionsNeedNoLibraryButPicocli() throws Exception {
+    String certs = directory.resolve("certs").toString();
+    String nodes = "--nodes=1=localhost,2=localhost";
+    run(CLASS_PATH, "raftkv.server.Main", "cert", "init", "--dir", certs, nodes);
+    run(CLASS_PATH, "raftkv.server.Main", "cert", "operator", "--dir", certs, "ann");
+
+    run(userClassPath("picocli"), WithOptions.class.getName(), certs);
+  }
+
+  /** Adds the libraries whose file names begin with a match of the pattern. */
+  private static String userClassPath(String libraries) throws IOException {
+    List<String> entries = new ArrayList<>();
+    entries.add(Path.of("target/classes").toAbsolutePath().toString());
+    entries.add(Path.of("target/test-classes").toAbsolutePath().toString());
+    entries.add(Files.readString(Path.of("target/user-class-path")).strip());
+    Stream.of(CLASS_PATH.split(File.pathSeparator))
+        .filter(entry -> new File(entry).getName().matches("(" + libraries + ").*"))
+        .forEach(entries::add);
+    return String.join(File.pathSeparator, entries);
+  }
+
+  private void run(String classPath, String... mainAndArguments) throws Exception {
+    Path temporary = Files.createTempDirectory(directory, "tmp");
     Path output = directory.resolve("output");
-    String classPath =
-        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
-            .filter(entry -> !OPTIONAL.matcher(new File(entry).getName()).matches())
-            .collect(Collectors.joining(File.pathSeparator));
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-Djava.io.tmpdir=" + temporary));
+    command.addAll(List.of("-cp", classPath));
+    command.addAll(List.of(mainAndArguments));
     Process child =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-XX:TieredStopAtLevel=1",
-                "-Djava.io.tmpdir=" + temporary,
-                "-cp",
-                classPath,
-                Child.class.getName(),
-                Boolean.getBoolean("exhaustive") ? "50" : "15")
+        new ProcessBuilder(command)
             .directory(temporary.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
@@ -53,9 +79,40 @@ final class FreshJvmTest {
 
       assertThat(exited).as("the JVM exits by itself").isTrue();
       assertThat(child.exitValue()).as(Files.readString(output)).isZero();
+      assertThat(Files.readString(output)).doesNotContain("NoClassDefFoundError");
       assertThat(temporary).isEmptyDirectory();
     } finally {
       child.destroyForcibly();
+    }
+  }
+
+  /** Uses TLS between nodes and for the client, and asks for the log, which the user owns. */
+  static final class WithOptions {
+    private WithOptions() {}
+
+    public static void main(String[] arguments) {
+      Path own = Path.of(arguments[0], "operator-ann");
+      TlsConfig tls =
+          TlsConfig.of(own.resolve("ca.crt"), own.resolve("tls.crt"), own.resolve("tls.key"));
+      Duration timeout = Duration.ofSeconds(60);
+      try (KvCluster cluster =
+          KvCluster.builder()
+              .nodes(2)
+              .options("--log-to=console")
+              .client(config -> KvClient.connect(config.withTls(tls).withTimeout(timeout)))
+              .build()) {
+        for (int id = 1; id <= 2; id++) {
+          Path files = Path.of(arguments[0], "node" + id);
+          cluster.startNode(
+              id,
+              "--tls-ca=" + files.resolve("ca.crt"),
+              "--tls-cert=" + files.resolve("tls.crt"),
+              "--tls-key=" + files.resolve("tls.key"));
+        }
+        cluster.awaitReady();
+        cluster.client().put("key", "value");
+        cluster.client().cluster().diagnose(0, timeout).join();
+      }
     }
   }
 
