@@ -121,11 +121,15 @@ final class CacheFeed implements ResumingWatch.Receiver {
     enter(State.READING);
     wantedIndex = 0;
     checkBegan = engine.loop().now();
+    long seenIndex = cache.view().index();
     read(
         readIndex,
         page -> {
           checkIndex = page.index();
-          if (needsList) {
+          if (checkIndex < seenIndex) {
+            String text = "the cluster was rolled back from index " + seenIndex + " to " + checkIndex;
+            stop(KvException.permanent(KvException.CLUSTER_MISMATCH, text));
+          } else if (needsList) {
             list(PageRequest.of(prefix).withSize(PAGE_SIZE), EntryTree.EMPTY);
           } else {
             catchUp();

@@ -24,8 +24,8 @@ import raftkv.client.session.Recovery;
  *
  * <p>Each {@link CacheView} equals the store at its index, so a transaction is never half visible.
  * The cache survives failovers, outages and compactions. It stops only when it or its client is
- * closed, when access is denied, or when the nodes belong to another cluster, as they do after a
- * restore. It then keeps its last view, and {@link #failure} says why it stopped.
+ * closed, when access is denied, or when it notices a restore or a rollback of the cluster. It then
+ * keeps its last view, and {@link #failure} says why it stopped.
  */
 public final class KvCache implements AutoCloseable {
   static final System.Logger LOG = System.getLogger(KvCache.class.getName());

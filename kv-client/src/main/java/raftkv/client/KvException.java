@@ -42,7 +42,7 @@ public final class KvException extends RuntimeException {
   /** Reason: the requested index has been compacted; see {@link #oldestIndex}. */
   public static final String COMPACTED = "COMPACTED";
 
-  /** Reason: a watch or cache reached a node of another cluster, for example after a restore. */
+  /** Reason: a watch or cache reached another cluster, as after a restore, or a rolled-back one. */
   public static final String CLUSTER_MISMATCH = "CLUSTER_MISMATCH";
 
   /** Reason: the cluster's format level does not support this yet. */

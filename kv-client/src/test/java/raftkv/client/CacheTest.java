@@ -376,6 +376,15 @@ class CacheTest {
   }
 
   @Test
+  void aClusterThatIsBehindTheViewStopsTheCache() throws InterruptedException {
+    KvCache cache = listenedCache(OFTEN);
+
+    lastWatch().send(WatchResponse.newBuilder().setPrevIndex(3).setIndex(9));
+
+    assertStopped(cache, KvException.CLUSTER_MISMATCH);
+  }
+
+  @Test
   void theWatchNamesTheClusterOfTheList() {
     client.cache("c/", NEVER);
 

@@ -23,7 +23,7 @@ public final class KvServices {
             data,
             shared.errors(),
             new RequestParts(node.machine(), node.requests()));
-    WatchStreams watches = new WatchStreams(node.requests(), data, shared.watches());
+    WatchStreams watches = new WatchStreams(node, data, shared.watches());
     ServerServiceDefinition kv =
         new KvCalls(node.requests(), data, pipelines, watches).bindService();
     LeaderGuard guard =

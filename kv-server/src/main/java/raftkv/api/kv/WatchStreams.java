@@ -1,6 +1,7 @@
 package raftkv.api.kv;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import raftkv.api.ApiServer;
 import raftkv.api.Call;
 import raftkv.api.GuardedCall;
 import raftkv.api.InvalidRequest;
@@ -27,13 +28,17 @@ import raftkv.state.watch.Selection;
 
 /** The method {@code Watch}: each call is a {@link Subscription} with one watch. */
 final class WatchStreams {
+  private static final long ROLLBACK_RETRY_NANOS = 500_000_000L;
+
   private final Requests requests;
+  private final ApiServer.Node node;
   private final DataRequests data;
   private final WatchRegistry registry;
   private final EventCache<WatchEvent> events = new EventCache<>(WatchStreams::event);
 
-  WatchStreams(Requests requests, DataRequests data, WatchRegistry registry) {
-    this.requests = requests;
+  WatchStreams(ApiServer.Node node, DataRequests data, WatchRegistry registry) {
+    this.requests = node.requests();
+    this.node = node;
     this.data = data;
     this.registry = registry;
   }
@@ -60,7 +65,33 @@ final class WatchStreams {
         subscription.create(watch, Call.answerBy(requests.nowNanos()), stream).refusal();
     if (refusal != null) {
       stream.ended(refusal);
+    } else if (!request.getClusterId().isEmpty()) {
+      endIfRolledBack(request.getFromIndex() - 1, subscription, stream);
     }
+  }
+
+  /**
+   * A cluster that returns from an older copy of its data keeps its id. But a linearizable read
+   * covers every index that a client has seen, so a watch that is still ahead after one comes from
+   * an abandoned history. Without a leader, this node may only be behind, and the watch waits.
+   */
+  private void endIfRolledBack(long seenIndex, Subscription subscription, Stream stream) {
+    if (!stream.isOpen() || seenIndex <= node.machine().appliedIndex()) {
+      return;
+    }
+    long deadline = requests.nowNanos() + RequestDeadline.DEFAULT_NANOS;
+    requests.read(
+        new ReadRequest(new ReadRequest.Linearizable(), deadline),
+        read -> {
+          if (!read.isDone()) {
+            Runnable retry = () -> endIfRolledBack(seenIndex, subscription, stream);
+            node.loop().schedule(retry, ROLLBACK_RETRY_NANOS);
+          } else if (stream.isOpen() && seenIndex > node.machine().appliedIndex()) {
+            subscription.close();
+            String text = "the cluster was rolled back behind this watch: list the keys again";
+            stream.failed(new InvalidRequest("CLUSTER_MISMATCH", "from_index", text));
+          }
+        });
   }
 
   /** If this node does not reach the index in time, the periodic notification has to do. */
