@@ -31,12 +31,14 @@ final class CacheFeed implements ResumingWatch.Receiver {
   /** The largest page that nodes allow. */
   private static final int PAGE_SIZE = 1_000;
 
-  /** Once it has started, the cache retries after all other errors. */
+  /** Each rejected login doubles the pause, this many times. Nodes throttle repeated failures. */
+  private static final int MAX_DOUBLINGS = 3;
+
+  /** Once it has started, only these errors and a rejected fixed password stop the cache. */
   private static final Set<String> FATAL =
       Set.of(
           KvException.CLOSED,
           KvException.CLUSTER_MISMATCH,
-          KvException.AUTH_FAILED,
           KvException.UNAUTHENTICATED,
           KvException.PERMISSION_DENIED,
           KvException.NOT_PERMITTED);
@@ -62,6 +64,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
   private String clusterId = "";
   private boolean needsList = true;
   private boolean failing;
+  private int rejectedLogins;
   private long nextCheckNanos;
   private Moment checkBegan;
   private long checkIndex;
@@ -127,7 +130,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
         page -> {
           checkIndex = page.index();
           if (checkIndex < seenIndex) {
-            String text = "the cluster was rolled back from index " + seenIndex + " to " + checkIndex;
+            String text = "the cluster went back from index " + seenIndex + " to " + checkIndex;
             stop(KvException.permanent(KvException.CLUSTER_MISMATCH, text));
           } else if (needsList) {
             list(PageRequest.of(prefix).withSize(PAGE_SIZE), EntryTree.EMPTY);
@@ -230,6 +233,7 @@ final class CacheFeed implements ResumingWatch.Receiver {
   private void finishCheck() {
     if (state == State.CATCHING_UP && cache.view().index() >= checkIndex) {
       cache.confirm(checkBegan);
+      rejectedLogins = 0;
       if (failing) {
         failing = false;
         KvCache.LOG.log(Level.INFO, cache + " is up to date again");
@@ -284,7 +288,8 @@ final class CacheFeed implements ResumingWatch.Receiver {
 
   private boolean isFatal(KvException error) {
     if (started.isDone()) {
-      return FATAL.contains(error.reason());
+      return FATAL.contains(error.reason())
+          || (error.reason().equals(KvException.AUTH_FAILED) && !engine.login().canPasswordChange);
     }
     boolean timedOut =
         engine.loop().nowNanos() - createdNanos >= engine.config().timeout().toNanos();
@@ -297,7 +302,9 @@ final class CacheFeed implements ResumingWatch.Receiver {
       return;
     }
     warn(error.getMessage());
-    idle(error.reason().equals(KvException.COMPACTED) ? SHORT_PAUSE_NANOS : intervalNanos);
+    boolean isRejected = error.reason().equals(KvException.AUTH_FAILED);
+    long pauseNanos = intervalNanos << (isRejected ? Math.min(rejectedLogins++, MAX_DOUBLINGS) : 0);
+    idle(error.reason().equals(KvException.COMPACTED) ? SHORT_PAUSE_NANOS : pauseNanos);
   }
 
   private void stop(KvException cause) {

@@ -142,20 +142,25 @@ public final class KvClient implements AutoCloseable {
      */
     public Builder credentials(String user, String password) {
       Objects.requireNonNull(password, "password");
-      return credentials(user, () -> password);
+      return credentials(user, () -> password, /* isFixed= */ true);
     }
 
     /**
-     * Like {@link #credentials(String, String)}, for a password that can change.
+     * Like {@link #credentials(String, String)}, for a password that can change. While it is
+     * rejected, requests fail, but a {@link KvCache} keeps retrying.
      *
      * @param password called for each login on the client's thread, so it must return quickly
      * @throws IllegalArgumentException if the user name is empty
      */
     public Builder credentials(String user, Supplier<String> password) {
+      return credentials(user, Objects.requireNonNull(password, "password"), /* isFixed= */ false);
+    }
+
+    private Builder credentials(String user, Supplier<String> password, boolean isFixed) {
       if (user.isEmpty()) {
         throw new IllegalArgumentException("the user name is empty");
       }
-      credentials = new Credentials(user, Objects.requireNonNull(password, "password"));
+      credentials = new Credentials(user, password, isFixed);
       return this;
     }
 

@@ -38,6 +38,9 @@ final class Login {
           null,
           Map.of(KvException.TIMED_OUT, "true"));
 
+  /** Whether a rejected password may be followed by another one. */
+  final boolean canPasswordChange;
+
   private final Engine engine;
   private final @Nullable LoginRound round;
   private final SharedTimer deadlines;
@@ -54,6 +57,7 @@ final class Login {
         credentials == null ? null : new LoginRound(engine, credentials, this::succeed, this::fail);
     this.deadlines = new SharedTimer(engine.loop(), this::failOverdue);
     this.needed = credentials != null;
+    this.canPasswordChange = credentials != null && !credentials.isFixed();
   }
 
   private boolean hasCredentials() {

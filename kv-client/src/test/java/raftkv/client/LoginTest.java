@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,6 +106,38 @@ class LoginTest {
     assertThat(cluster.node(1).received())
         .map(request -> ((PutRequest) request).getSeqNum())
         .containsExactly(1L, 1L);
+  }
+
+  @Test
+  void cacheWaitsForAPasswordThatCanChange() throws InterruptedException {
+    List<Long> asked = new CopyOnWriteArrayList<>();
+    Supplier<String> late =
+        () -> asked.add(System.nanoTime()) && asked.size() <= 4 ? "first" : "second";
+    KvClient client = KvClient.builder(cluster.config()).credentials(FakeAuth.USER, late).connect();
+    clients.add(client);
+    client.put("other", "1");
+    KvCache cache = client.cache("c/", Duration.ofMillis(10));
+
+    auth.require("second");
+
+    await().until(() -> asked.size() > 4 || cache.failure() != null);
+    assertThat(cache.failure()).isNull();
+    assertThat(asked.get(4) - asked.get(3)).as("the third pause").isGreaterThan(30_000_000L);
+    assertThat(cache.awaitIndex(client.put("c/a", "1").modIndex(), TIMEOUT).size()).isOne();
+  }
+
+  @Test
+  void cacheStopsIfAFixedPasswordIsRejected() {
+    KvClient client =
+        KvClient.builder(cluster.config()).credentials(FakeAuth.USER, "first").connect();
+    clients.add(client);
+    client.put("other", "1");
+    KvCache cache = client.cache("c/", Duration.ofMillis(10));
+
+    auth.require("second");
+
+    await().until(() -> cache.failure() != null);
+    assertThat(cache.failure().reason()).isEqualTo(KvException.AUTH_FAILED);
   }
 
   /** A cache or a lease would give up after UNAUTHENTICATED. */
