@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -158,6 +159,30 @@ class RegistrationTest {
       eventually("one lease").until(() -> registration.isRegistered() && leases().length == 1);
       assertThat(value()).isEqualTo("mine");
     }
+  }
+
+  /** A full store would refuse a new lease and a put. */
+  @Tag("long")
+  @Test
+  void aLeaseThatOutlastsAnOutageIsRenewedWithoutAWrite() throws IOException {
+    try (Registration registration = register(SHORT.multipliedBy(2))) {
+      KvEntry before = observer.get(KEY).entry();
+      registrant.await("Watch from", 1);
+      registrant.link.loseResponses();
+      keepAliveUntil(before.leaseId(), () -> !registration.isRegistered());
+      registrant.link.reset();
+      keepAliveUntil(before.leaseId(), registration::isRegistered);
+
+      assertThat(observer.get(KEY).entry()).isEqualTo(before);
+      assertThat(registrant.count("LeaseGrant copy")).isOne();
+    }
+    assertThat(leases()).isEmpty();
+  }
+
+  /** Keeps a lease as a cluster without a quorum does. */
+  private void keepAliveUntil(long lease, BooleanSupplier condition) {
+    eventually("the registration's next step")
+        .until(() -> observer.leases().keepAlive(lease).join() != null && condition.getAsBoolean());
   }
 
   @ParameterizedTest

@@ -62,10 +62,10 @@ public final class Lease implements AutoCloseable {
     UNCONFIRMED
   }
 
-  private Lease(Engine engine, LeaseGrant granted, Moment sent) {
+  private Lease(Engine engine, long id, Duration ttl, Moment sent) {
     this.engine = engine;
-    this.id = granted.leaseId();
-    this.ttlNanos = granted.ttl().toNanos();
+    this.id = id;
+    this.ttlNanos = ttl.toNanos();
     this.renewal = new Renewal(sent, ttlNanos);
   }
 
@@ -77,12 +77,22 @@ public final class Lease implements AutoCloseable {
     CompletableFuture<Lease> opened = grant.newIncompleteFuture();
     var unused =
         grant
-            .thenAccept(granted -> new Lease(engine, granted, sent).handTo(opened))
+            .thenAccept(it -> new Lease(engine, it.leaseId(), it.ttl(), sent).handTo(opened))
             .exceptionally(failure -> {
               opened.completeExceptionally(failure);
               return null;
             });
     return opened;
+  }
+
+  /** Renews a lease that this client has given up, and keeps it alive again. */
+  static CompletableFuture<Lease> resume(Engine engine, long id) {
+    Moment sent = engine.loop().now();
+    CompletableFuture<Lease> resumed = new CompletableFuture<>();
+    return engine
+        .submit(LeaseCalls.keepAliveRequest(id), CallStyle.UNARY)
+        .thenAccept(ttl -> new Lease(engine, id, ttl, sent).handTo(resumed))
+        .thenCompose(unused -> resumed);
   }
 
   private void handTo(CompletableFuture<Lease> owner) {

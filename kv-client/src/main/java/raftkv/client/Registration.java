@@ -29,19 +29,22 @@ public final class Registration implements AutoCloseable {
   //   the key is                       the check                   the next check follows
   //   on the newest lease, still kept  watches it                  a change, or the end of the
   //   another client's                 watches it                  watch or the lease
-  //   absent, or on a lost own lease   puts it, with a new lease   the put, whatever its outcome
-  //                                    if the newest is lost
+  //   on an own lease, and none is     renews that lease, or else  the renewal or the put
+  //   still kept                       puts it with a new one
+  //   absent, or on an older own       puts it, with a new lease   the put, whatever its outcome
+  //   lease                            if the newest is lost
   //
   // Until the first put has succeeded, another client's key is replaced too. But every put requires
   // the version that was read, so one that is delayed cannot overwrite a successor. No check relies
   // on an earlier one, so unknown outcomes, compaction and restores need no handling of their own.
   //
   // A lost lease may have survived in the cluster, with the key. So it is revoked only by closing.
+  // Renewing it works in a full store, which refuses a new lease, and is no change for watchers.
 
   private static final System.Logger LOG = System.getLogger(Registration.class.getName());
   private static final long MIN_PAUSE_NANOS = 10_000_000L;
 
-  /** Each lease lasts a TTL before it is replaced, so older ones have expired. */
+  /** No lease is added while the key's own can be renewed, so the oldest ones hold no key. */
   private static final int MAX_LEASES = 8;
 
   private final Engine engine;
@@ -112,17 +115,29 @@ public final class Registration implements AutoCloseable {
       warn("another client has taken the key");
       watchAfter(page);
     } else if (newest == null || newest.hasEnded()) {
-      then(Lease.open(engine, ttl).thenApply(this::adopt), lease -> put(lease, modIndex));
+      CompletableFuture<Lease> next = isOwn ? resumeOrOpen() : Lease.open(engine, ttl);
+      then(next.thenApply(this::adopt), lease -> attach(lease, modIndex));
     } else if (newest.id() != keyLeaseId) {
-      put(newest, modIndex);
+      attach(newest, modIndex);
     } else {
       lastProblem = "";
       watchAfter(page);
     }
   }
 
+  /** The key outlives an expired lease for a moment, in which it can still move to a new one. */
+  private CompletableFuture<Lease> resumeOrOpen() {
+    return Lease.resume(engine, keyLeaseId)
+        .exceptionallyCompose(thrown ->
+            thrown.getCause() instanceof KvException why
+                    && why.reason().equals(KvException.LEASE_NOT_FOUND)
+                ? Lease.open(engine, ttl)
+                : CompletableFuture.failedFuture(thrown));
+  }
+
   private Lease adopt(Lease lease) {
     leases.add(lease);
+    leases.removeIf(older -> older.id() == lease.id() && !older.equals(lease));
     if (leases.size() > MAX_LEASES) {
       leases.remove();
     }
@@ -134,12 +149,16 @@ public final class Registration implements AutoCloseable {
     return lease;
   }
 
-  private void put(Lease lease, long modIndex) {
+  private void attach(Lease lease, long modIndex) {
+    if (lease.id() == keyLeaseId) {
+      onAttached(lease, true);
+      return;
+    }
     Txn txn = Txn.when(Compare.modIndex(key, modIndex)).then(put.underLease(lease.id()));
-    then(kv.txn(txn, WriteOptions.DEFAULT), result -> onPut(lease, result.succeeded()));
+    then(kv.txn(txn, WriteOptions.DEFAULT), result -> onAttached(lease, result.succeeded()));
   }
 
-  private void onPut(Lease lease, boolean succeeded) {
+  private void onAttached(Lease lease, boolean succeeded) {
     if (succeeded) {
       keyLeaseId = lease.id();
       if (!started.complete(null)) {
