@@ -172,33 +172,57 @@ class LockCommandIT {
     Waiting.eventually("the daemon runs").until(() -> Files.exists(directory.resolve("alive")));
   }
 
-  @Test
-  void orphanOutlivesAnExitCodeThatNoSignalCauses() throws IOException {
-    lock(
+  /** The codes are those of git's usage error, of a pipe into head, and of a failed ssh. */
+  @ParameterizedTest
+  @ValueSource(ints = {129, 141, 255})
+  void orphanOutlivesAnOrdinaryExitCode(int code) throws IOException {
+    String script =
         """
         exec >/dev/null 2>&1
         (sh -c ': >works; for i in $(seq 999); do [ ! -e go ] || break; sleep 0.1; done; : >alive' &)
         until [ -e works ]; do sleep 0.01; done
-        exit 255
-        """);
+        exit %d
+        """;
+    Program exited = lock(script.formatted(code));
 
+    assertThat(exited.exitCode()).isEqualTo(code);
+    assertThat(exited.err()).isEmpty();
     Files.createFile(directory.resolve("go"));
     Waiting.eventually("the worker runs").until(() -> Files.exists(directory.resolve("alive")));
   }
 
   @Test
+  void orphanOfAKilledCommandIsStoppedAndNamed() throws IOException {
+    Program killed =
+        lock(
+            """
+            exec >/dev/null 2>&1
+            (flock -F worker sh -c 'echo $$ >pid; exec sleep 100' &)
+            until [ -s pid ]; do sleep 0.01; done
+            kill -s KILL $$
+            """);
+
+    assertThat(killed.exitCode()).isEqualTo(137);
+    assertThat(isFree("worker")).isTrue();
+    String pid = Files.readString(directory.resolve("pid")).strip();
+    assertThat(killed.err()).hasLineCount(1).contains("left behind: " + pid, "setsid -f");
+  }
+
+  @Test
   void orphanThatStartsDuringTheStopEndsToo() {
-    lock(
-        """
-        exec >/dev/null 2>&1
-        trap 'asked=1' TERM
-        kill -s TERM $PPID
-        until [ "$asked" ]; do sleep 0.01; done
-        (flock worker sh -c ': >works; sleep 100' &)
-        until [ -e works ]; do sleep 0.01; done
-        """);
+    Program stopped =
+        lock(
+            """
+            exec >/dev/null 2>&1
+            trap 'asked=1' TERM
+            kill -s TERM $PPID
+            until [ "$asked" ]; do sleep 0.01; done
+            (flock worker sh -c ': >works; sleep 100' &)
+            until [ -e works ]; do sleep 0.01; done
+            """);
 
     assertThat(directory.resolve("works")).exists();
+    assertThat(stopped.err()).contains("left behind");
     assertThat(isFree("worker")).isTrue();
   }
 

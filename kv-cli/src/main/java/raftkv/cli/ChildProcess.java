@@ -18,8 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.UsageError;
 import raftkv.cli.common.cluster.Futures;
@@ -41,6 +43,12 @@ final class ChildProcess {
 
   private static final int LAST_SIGNAL = 64;
 
+  /**
+   * Java cannot tell a signal from an exit with its code. Scripts often exit with these two: git's
+   * usage error is 129, and a pipe into head gives 141.
+   */
+  private static final Set<Integer> ORDINARY_CODES = Set.of(129, 141);
+
   private static final List<String> TERMINAL_FLAGS =
       List.of("KV_STDIN_TTY", "KV_STDOUT_TTY", "KV_STDERR_TTY");
 
@@ -60,6 +68,10 @@ final class ChildProcess {
    */
   private final Set<ProcessHandle> tree = new LinkedHashSet<>();
 
+  /** The processes that were stopped after they had lost their parent. */
+  private final Set<ProcessHandle> orphans = new LinkedHashSet<>();
+
+  private boolean seeksOrphans = true;
   private BooleanSupplier stopsItsChildren = () -> false;
 
   private ChildProcess(Process process, byte @Nullable [] stdin, Watchdog watchdog) {
@@ -83,10 +95,7 @@ final class ChildProcess {
     try (DelayedExit exit = new DelayedExit()) {
       return start(inShell(line), variables, stdin, Watchdog.none())
           .await(
-              exit.requested(),
-              () -> TREE_REFRESH,
-              GRACE::minus,
-              after -> notes.accept(killedAfter(after)));
+              exit.requested(), () -> TREE_REFRESH, GRACE::minus, ChildProcess::killedAfter, notes);
     }
   }
 
@@ -185,13 +194,15 @@ final class ChildProcess {
    * @param stop the program is stopped when this completes
    * @param timeToRun it is also stopped when this becomes negative
    * @param graceLeft gives the time until SIGKILL for the time since SIGTERM; it is polled
-   * @param onKill is called after a SIGKILL, with the time since SIGTERM
+   * @param killReport describes a SIGKILL, given the time since SIGTERM
+   * @param notes gets the reports, after the last signal because it may block
    */
   OptionalInt await(
       CompletableFuture<?> stop,
       Supplier<Duration> timeToRun,
       UnaryOperator<Duration> graceLeft,
-      Consumer<Duration> onKill)
+      Function<Duration, String> killReport,
+      Consumer<String> notes)
       throws InterruptedException {
     CompletableFuture<?> event = CompletableFuture.anyOf(end, stop);
     boolean hasExited;
@@ -204,7 +215,9 @@ final class ChildProcess {
       hasExited = !process.isAlive();
       // Ctrl-C reaches the program directly, which may leave its children behind.
       if (!hasExited || stop.isDone() || isSignal(process.exitValue())) {
-        stopTree(graceLeft, onKill);
+        seeksOrphans = !hasExited || stop.isDone() || !ORDINARY_CODES.contains(process.exitValue());
+        stopTree(graceLeft, waited -> notes.accept(killReport.apply(waited)));
+        reportOrphans(notes);
       }
       synchronized (ChildProcess.class) {
         RUNNING.remove(this);
@@ -218,10 +231,30 @@ final class ChildProcess {
     return exitCode > SIGNAL_BASE && exitCode <= SIGNAL_BASE + LAST_SIGNAL;
   }
 
-  /** The same as {@link #refreshTree}, after a search for the mark, which is slower. */
-  private synchronized List<ProcessHandle> refreshWithOrphans() {
-    tree.addAll(watchdog.findMarked(process));
-    return refreshTree();
+  private void reportOrphans(Consumer<String> notes) {
+    if (!orphans.isEmpty()) {
+      notes.accept(
+          "stopped processes that the command had left behind: "
+              + orphans.stream().map(each -> "" + each.pid()).collect(Collectors.joining(", "))
+              + "; to keep one running, start it with 'setsid -f'");
+    }
+  }
+
+  /**
+   * The same as {@link #refreshTree}, after a search for the mark, which is slower.
+   *
+   * @param signaled these do not count as orphans, because the stop itself has ended their parents
+   */
+  private synchronized List<ProcessHandle> refreshWithOrphans(List<ProcessHandle> signaled) {
+    tree.addAll(seeksOrphans ? watchdog.findMarked(process) : List.of());
+    List<ProcessHandle> alive = refreshTree();
+    alive.stream().filter(each -> !signaled.contains(each) && isOrphan(each)).forEach(orphans::add);
+    return alive;
+  }
+
+  private boolean isOrphan(ProcessHandle member) {
+    return member.pid() != process.pid()
+        && member.parent().filter(parent -> !tree.contains(parent)).isPresent();
   }
 
   /** Adds new descendants, forgets processes that have exited, and returns the rest. */
@@ -254,12 +287,12 @@ final class ChildProcess {
 
   /** Sends SIGTERM to all processes, and SIGKILL to those that outlast the grace period. */
   private void stopTree(UnaryOperator<Duration> graceLeft, Consumer<Duration> onKill) {
-    List<ProcessHandle> alive = refreshWithOrphans();
+    List<ProcessHandle> alive = refreshWithOrphans(List.of());
     long startNanos = System.nanoTime();
     ProcessHandle program = process.toHandle();
     program.destroy();
     boolean areAllAsked = false;
-    while (!alive.isEmpty()) {
+    while (!alive.isEmpty() || watchdog.isSearching()) {
       if (!areAllAsked && !(process.isAlive() && stopsItsChildren.getAsBoolean())) {
         areAllAsked = true;
         alive.stream().filter(member -> !member.equals(program)).forEach(ProcessHandle::destroy);
@@ -268,15 +301,17 @@ final class ChildProcess {
       long leftNanos = graceLeft.apply(waited).toNanos();
       if (leftNanos <= 0) {
         alive.forEach(ProcessHandle::destroyForcibly);
-        refreshWithOrphans().forEach(ProcessHandle::destroyForcibly);
-        onKill.accept(waited);
+        refreshWithOrphans(alive).forEach(ProcessHandle::destroyForcibly);
+        if (!alive.isEmpty()) {
+          onKill.accept(waited);
+        }
         break;
       }
       LockSupport.parkNanos(Math.min(POLL_NANOS, leftNanos));
       alive = refreshTree();
       if (alive.isEmpty()) {
         // The stop itself may have left orphans.
-        alive = refreshWithOrphans();
+        alive = refreshWithOrphans(List.of());
         areAllAsked = false;
       }
     }

@@ -135,11 +135,7 @@ final class GuardedCommand {
       code =
           ChildProcess.start(words, variables, stdin(), watchdog)
               .stoppingItsChildrenWhile(() -> stopTimeout != null && isPlanned.getAsBoolean())
-              .await(
-                  stop,
-                  countdown::timeToRun,
-                  grace::left,
-                  waited -> root.note(grace.killReport(waited)));
+              .await(stop, countdown::timeToRun, grace::left, grace::killReport, root::note);
     } catch (IOException noShell) {
       throw new UsageError("cannot start the command's watchdog: " + noShell.getMessage());
     }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import raftkv.os.OperatingSystem;
 
 /**
@@ -65,11 +66,16 @@ final class Watchdog implements AutoCloseable {
   /** A process that hangs in the kernel can block the search, and the lease may be expiring. */
   private static final long SEARCH_MILLIS = 500;
 
+  /** A search that takes longer than this hangs, and no longer delays the release of the lock. */
+  private static final long HUNG_SEARCH_NANOS = 10_000_000_000L;
+
   /** A random text that the command must have in its environment. */
   final String mark;
 
   private final PrintStream pipe;
   private String lastLine = "";
+  private @Nullable Process search;
+  private long searchStartNanos;
 
   private Watchdog(String mark, OutputStream pipe) {
     this.mark = mark;
@@ -101,19 +107,34 @@ final class Watchdog implements AutoCloseable {
     return shell.redirectError(Redirect.DISCARD).start();
   }
 
-  /** Returns the processes that {@link #SEARCH} finds for a command; none if it fails. */
+  /**
+   * Returns the processes that {@link #SEARCH} finds for a command; none if it fails. If it is
+   * slow, as among thousands of processes, a later call returns them.
+   */
   List<ProcessHandle> findMarked(Process command) {
     if (mark.isEmpty()) {
       return List.of();
     }
     try {
-      Process search = run(SEARCH + "marked $own $1", mark, "" + command.pid());
+      if (search == null) {
+        search = run(SEARCH + "marked $own $1", mark, "" + command.pid());
+        searchStartNanos = System.nanoTime();
+      }
       search.onExit().completeOnTimeout(search, SEARCH_MILLIS, TimeUnit.MILLISECONDS).join();
-      List<String> ids = search.isAlive() ? List.of() : search.inputReader().lines().toList();
+      if (search.isAlive()) {
+        return List.of();
+      }
+      List<String> ids = search.inputReader().lines().toList();
+      search = null;
       return ids.stream().flatMap(id -> ProcessHandle.of(Long.parseLong(id)).stream()).toList();
     } catch (IOException cannotFork) {
       return List.of();
     }
+  }
+
+  /** Whether it is worth calling {@link #findMarked} again for the result of the last search. */
+  boolean isSearching() {
+    return search != null && System.nanoTime() - searchStartNanos < HUNG_SEARCH_NANOS;
   }
 
   /** Replaces the processes to kill. Parents come first. */
