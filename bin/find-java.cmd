@@ -4,7 +4,7 @@ if defined JAVA_HOME set "kv_java=%JAVA_HOME%\bin\java.exe"
 if defined JAVA_HOME if not exist "%kv_java%" goto wrong_home
 set "kv_jar=%~dp0..\%1\target\%1.jar"
 if not exist "%kv_jar%" goto not_built
-set "kv_options=-Dfile.encoding=UTF-8 -XX:-UsePerfData --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED"
+set "kv_options=-Dfile.encoding=UTF-8 -XX:-UsePerfData -Xlog:all=off:stdout -Xlog:all=warning:stderr --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED"
 exit /b 0
 
 :wrong_home

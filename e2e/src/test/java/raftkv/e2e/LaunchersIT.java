@@ -99,6 +99,33 @@ class LaunchersIT {
   }
 
   @Test
+  void warningsOfJavaStayOutOfTheOutput() {
+    // Java warns of a selection that matches none of its messages.
+    Map<String, String> warning = Map.of("KV_JAVA_OPTS", "-Xlog:gc+jni+cds:file=unused.log");
+    for (String program : List.of("kv-cli", "kv-server")) {
+      Program version = shell("sh", program, "\"$0\" --version", warning);
+
+      assertThat(version.out().lines()).singleElement().asString().startsWith(program);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"KV_JAVA_OPTS", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"})
+  void ownLogOfJavaIsKept(String variable) {
+    assertThat(shell("sh", "kv-server", "\"$0\" --version", Map.of(variable, "-Xlog:gc")).out())
+        .contains("Using G1");
+  }
+
+  @Test
+  void youngGenerationFitsTheInitialHeapOfANewerJava() throws IOException {
+    Files.writeString(telling.resolve("release"), "JAVA_VERSION=27\nJAVA_RUNTIME_VERSION=27+1\n");
+    Map<String, String> environment = Map.of("KV_HEAP", "1g", "KV_JAVA_OPTS", "");
+
+    assertThat(javaArguments(Installation.launcher("kv-server"), environment))
+        .contains("-Xms48m", "-XX:NewSize=48m");
+  }
+
+  @Test
   void inliningIsLimitedUnlessOverridden() {
     Map<String, String> environment = Map.of("KV_JAVA_OPTS", "-XX:MaxInlineLevel=15");
 
