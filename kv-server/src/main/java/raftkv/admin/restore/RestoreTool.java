@@ -188,7 +188,7 @@ final class RestoreTool {
       RestoreRequest found, RestoreSource source, UsedIndexes used, RestoreRequest.Options options)
       throws IOException {
     boolean followsClock = options.gap == null && found.members().size() == 1;
-    RestoreRequest request = used.withSafeGap(followsClock ? nowMillis : 0, call::note);
+    RestoreRequest request = used.withSafeGap(nowMillis, followsClock, call::note);
     progress.begin("checking values", 0);
     RestoreSelection selection =
         new RestoreSelection(source, request.flags().keepLeases(), call::note);

@@ -120,15 +120,16 @@ final class UsedIndexes {
    * Returns the request with a sufficient gap. The members of one restore ignore each other's
    * records, so those that find the same earlier ones agree on it.
    *
-   * @param nowMillis the first index is at least this time in ticks; 0 to ignore the clock
+   * @param followsClock whether the first index is at least the current time in ticks
    */
-  RestoreRequest withSafeGap(long nowMillis, Consumer<String> notes) throws IOException {
+  RestoreRequest withSafeGap(long nowMillis, boolean followsClock, Consumer<String> notes)
+      throws IOException {
     long end = source.endIndex();
     Scale scale = end < FIRST_ROUNDED_IN_LUA ? TICKS : MICROSECONDS;
     long clock = (nowMillis - scale.epoch().toEpochMilli()) * scale.perMilli();
     // The default gap equals 2.8 hours. Two restores within that time must not start alike.
     Bound first =
-        clock > end
+        followsClock && clock > end
             ? new Bound(clock, "this machine's clock, " + Instant.ofEpochMilli(nowMillis))
             : new Bound(end + request.indexGap(), RestoreRequest.INDEX_GAP);
     Bound used = highestUsed();
@@ -138,11 +139,13 @@ final class UsedIndexes {
       notes.accept("later indexes were used already: continuing after a gap of " + gap);
     }
     checkSize(first, notes);
-    if (nowMillis > 0 && first.index() > clock && copy == null && root == null) {
+    if (nowMillis > 0 && first.index() > clock) {
+      String from = copy == null && root == null ? "this source" : "a copy of this source";
       notes.accept(
           "warning: the first index is ahead of the clock until "
               + scale.epoch().plusSeconds(first.index() / scale.perMilli() / 1_000 + 1)
-              + ("; give another restore before then a larger " + RestoreRequest.INDEX_GAP));
+              + ("; until then, a further cluster from " + from + " needs --index-gap ")
+              + ((first.index() - end + DEFAULT_GAP) + " or more to keep fencing tokens rising"));
     }
     return request.withGap(first.index() - end);
   }

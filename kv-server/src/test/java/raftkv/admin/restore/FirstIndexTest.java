@@ -12,6 +12,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.archive.FileName;
 import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
@@ -132,6 +134,20 @@ final class FirstIndexTest {
     assertThat(run.err()).contains("ahead of the clock until 2027-01-15T10:46:41Z");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"--members=1", "--members=1,2,3"})
+  void aRestoreAfterARehearsalNamesTheGapForACopy(String members) {
+    assertThat(restore(archive, "rehearsal").err()).doesNotContain("warning");
+    nowMillis += 60_000;
+
+    String warning = restore(archive, "real", members, "--cluster=word").err();
+
+    assertThat(warning).contains("ahead of the clock until");
+    String gap = warning.replaceAll("(?s).*needs --index-gap (\\d+).*", "$1");
+    assertThat(restore(backup, "copy", "--index-gap=" + gap).err()).contains("ahead of the clock");
+    assertThat(firstIndex("copy")).isEqualTo(firstIndex("real") + DEFAULT_GAP);
+  }
+
   @Test
   void aClockThatWasNeverSetGivesTheDefaultGap() {
     nowMillis = Instant.parse("1970-01-02T00:00:00Z").toEpochMilli();
@@ -144,7 +160,7 @@ final class FirstIndexTest {
   void theWarningAboutLuaBeginsAt15Digits() {
     long gap = 100_000_000_000_000L - old.index();
 
-    assertThat(restore(backup, "14", "--index-gap=" + (gap - 1)).err()).doesNotContain("warning");
+    assertThat(restore(backup, "14", "--index-gap=" + (gap - 1)).err()).doesNotContain("Lua");
     assertThat(restore(backup, "15", "--index-gap=" + gap).err())
         .contains(LUA_WARNING + "--index-gap");
   }
