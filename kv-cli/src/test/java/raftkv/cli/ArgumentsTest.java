@@ -257,6 +257,20 @@ class ArgumentsTest {
   }
 
   @Test
+  void emptyEndpointsAreRefusedUnlessAFlagOverridesThem() {
+    Map<String, String> empty = Map.of("KV_ENDPOINTS", " ", "KV_OUTPUT", "");
+    String endpoints = String.join(",", fixture.cluster().endpoints());
+
+    Call refused = fixture.callWithDefaults(empty, "put", "k", "v");
+
+    assertThat(refused.code()).isEqualTo(ExitCode.USAGE);
+    assertThat(refused.err()).contains("KV_ENDPOINTS is empty", "unset it");
+    assertThat(fixture.call(empty, "put", "k", "v", "--endpoints", endpoints).code()).isZero();
+    assertThat(fixture.call(empty, "help", "put").code()).isZero();
+    assertThat(fixture.call(empty, "completion", "bash").code()).isZero();
+  }
+
+  @Test
   void longArgumentsAreShortenedInMessages() {
     String word = "x".repeat(100_000);
     String[][] calls = {

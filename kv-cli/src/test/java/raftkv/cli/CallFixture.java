@@ -54,8 +54,12 @@ public final class CallFixture implements AutoCloseable {
 
   /** Runs a call that names no endpoints. The nodes stand in for the default ones. */
   public Call callWithDefaults(String... args) {
+    return callWithDefaults(Map.of(), args);
+  }
+
+  public Call callWithDefaults(Map<String, String> environment, String... args) {
     defaultsToCluster = true;
-    return call(Map.of(), args);
+    return call(environment, args);
   }
 
   /** Runs a call with stderr as a terminal. */

@@ -1,8 +1,10 @@
 package raftkv.server;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -15,6 +17,7 @@ import raftkv.command.CommandTree.Group;
 import raftkv.command.Surroundings;
 import raftkv.command.UsageException;
 import raftkv.os.BuildCommit;
+import raftkv.storage.DataDirectory;
 
 /** Parses the command line and the environment, which are both parameters. */
 public final class OptionParser {
@@ -72,9 +75,31 @@ public final class OptionParser {
       return new Show("kv-server " + version + commit);
     }
     ServerConfig config = OptionValues.config(options);
-    List<String> warnings = sources.emptyValues(parsed, config.dataDirectory());
+    List<String> warnings = sources.emptyValues(parsed, dangers(options, config));
     String notes = warnings.stream().map("\nwarning: "::concat).collect(Collectors.joining());
     return shows ? new Show(sources.table(parsed) + notes) : new Serve(config, warnings);
+  }
+
+  /** The options whose default would do harm to this node, and that harm. */
+  private static Map<String, String> dangers(Options options, ServerConfig config) {
+    Map<String, String> dangers = new HashMap<>(newStore(config.dataDirectory()));
+    boolean hasNoPeers = String.join("", options.peers).isBlank();
+    if (hasNoPeers && config.joining().contacts().isEmpty() && dangers.containsKey("data-dir")) {
+      String harm = "this node, which has no data, would form a cluster of its own";
+      dangers.putAll(Map.of("peers", harm, "join", harm));
+    }
+    if (config.tls() != null) {
+      dangers.put("tls-allowed-names", "every certificate of the CA would be accepted");
+      dangers.put("tls-operators", "every certificate of the CA could be an operator's");
+    }
+    return dangers;
+  }
+
+  /** The same for the data directory alone; empty if it has data. */
+  private static Map<String, String> newStore(Path directory) {
+    return Files.notExists(directory.resolve(DataDirectory.IDENTITY))
+        ? Map.of("data-dir", "a new store would start in " + directory)
+        : Map.of();
   }
 
   /** Reads the options that a restore needs, without checking the others. */
@@ -83,24 +108,23 @@ public final class OptionParser {
     String[] words = file == null ? new String[0] : new String[] {"--config", file};
     Options options = new Options();
     CommandLine line = commandLine(options, environment);
-    parse(line, words, new OptionSources(environment, ConfigFile.NONE));
+    OptionSources sources = new OptionSources(environment, ConfigFile.NONE);
+    CommandLine.ParseResult parsed = parse(line, words, sources);
     if (options.config != null) {
-      OptionSources sources = new OptionSources(environment, ConfigFile.read(options.config, line));
-      CommandLine.ParseResult parsed = parse(line, words, sources);
-      if (options.id != null) {
-        sources.emptyValues(parsed, OptionValues.directory(options, options.id));
-      }
+      sources = new OptionSources(environment, ConfigFile.read(options.config, line));
+      parsed = parse(line, words, sources);
     }
     if (options.id == null) {
       return null;
     }
+    Path directory = OptionValues.directory(options, options.id);
+    sources.emptyValues(parsed, newStore(directory));
     boolean joins = !options.join.isEmpty() || !options.joinRequired.isEmpty();
     boolean isAlone =
         options.peers.stream()
             .map(String::strip)
             .allMatch(p -> p.startsWith(options.id + "=") || p.equals("" + options.port));
-    return new Surroundings.ConfiguredNode(
-        options.id, OptionValues.directory(options, options.id), joins, !isAlone);
+    return new Surroundings.ConfiguredNode(options.id, directory, joins, !isAlone);
   }
 
   /** Sets the options that the words name, and leaves the others as they are. */

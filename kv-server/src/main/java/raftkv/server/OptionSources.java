@@ -1,7 +1,5 @@
 package raftkv.server;
 
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -61,27 +59,41 @@ final class OptionSources implements CommandLine.IDefaultValueProvider {
   }
 
   /**
-   * Returns a warning for each option that has its default because its line in the file is empty.
+   * Returns a warning for each option that has its default because it was left empty, as by a
+   * template's unset variable.
    *
-   * @param dataDirectory the directory that the node would use
-   * @throws UsageException if that makes the node start a new store
+   * @param dangers what the default would lead to, for the options that must not be empty
+   * @throws UsageException if one of those is empty
    */
-  List<String> emptyValues(CommandLine.ParseResult parsed, Path dataDirectory) {
+  List<String> emptyValues(CommandLine.ParseResult parsed, Map<String, String> dangers) {
     List<String> warnings = new ArrayList<>();
     for (OptionSpec option : parsed.commandSpec().options()) {
-      Integer line = file.emptyLines().get(name(option));
-      if (line == null || !origin(option, parsed).equals(DEFAULT)) {
+      String place = isForHelp(option) ? null : placeOfEmptyValue(option, parsed);
+      if (place == null) {
         continue;
       }
-      String empty = file.path() + " line " + line + ": " + name(option) + " has no value";
-      String advice = ": set it, or remove the line";
-      if (name(option).equals("data-dir") && !Files.isDirectory(dataDirectory)) {
-        throw new UsageException(
-            empty + ", so a new store would start in " + dataDirectory + advice);
-      }
-      warnings.add(empty + ", so its default applies" + advice);
+      String effect = dangers.getOrDefault(name(option), "its default applies");
+      String message =
+          place + " has no value, so " + effect + ": set it, or remove it to accept that";
+      UsageException.check(!dangers.containsKey(name(option)), message);
+      warnings.add(message);
     }
     return warnings;
+  }
+
+  /** The flag, variable or line that leaves the option without a value; null if none does. */
+  private @Nullable String placeOfEmptyValue(OptionSpec option, CommandLine.ParseResult parsed) {
+    String origin = origin(option, parsed);
+    if (!origin.equals(DEFAULT)) {
+      // "$A,$B" leaves only a comma.
+      return option.isMultiValue() && value(option).replace(',', ' ').isBlank() ? origin : null;
+    }
+    String value = environment.get(variable(option));
+    if (value != null && value.isBlank()) {
+      return variable(option);
+    }
+    Integer line = file.emptyLines().get(name(option));
+    return line == null ? null : file.path() + " line " + line + ": " + name(option);
   }
 
   /** What each option is, and where that comes from: a line for each. */

@@ -8,6 +8,9 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,6 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.command.Surroundings.ConfiguredNode;
 import raftkv.command.UsageException;
+import raftkv.storage.DataDirectory;
 
 class ConfigFileTest {
   @TempDir private Path directory;
@@ -73,7 +77,7 @@ class ConfigFileTest {
     String path = file("id = 251\nport = 9001\ndata-dir =" + value, StandardCharsets.UTF_8);
 
     assertThatThrownBy(() -> parse(Map.of(), "--config", path))
-        .hasMessageContainingAll("line 3: data-dir has no value", "remove the line");
+        .hasMessageContainingAll("line 3: data-dir has no value", "remove it");
     assertThatThrownBy(() -> OptionParser.node(path, Map.of())).hasMessageContaining("line 3");
     assertThatThrownBy(() -> parse(Map.of(), "--config", path, "--data-dir", ""))
         .hasMessageContaining("the path is empty");
@@ -82,19 +86,68 @@ class ConfigFileTest {
   }
 
   @Test
-  void otherEmptyValuesCauseAWarningButEmptyVariablesDoNot() throws IOException {
-    String path =
-        file("id = 1\nport = 9001\npeers =\ncluster-secret-file =\n", StandardCharsets.UTF_8);
-    String[] words = {"--config", path};
+  void emptyVariableDoesNotStartANewStore() {
+    Map<String, String> empty = Map.of("KV_ID", "251", "KV_PORT", "9001", "KV_DATA_DIR", "");
 
-    OptionParser.Serve serve =
-        (OptionParser.Serve)
-            OptionParser.parse(words, Map.of("KV_DATA_DIR", "", "KV_JOIN", ""), "test");
+    assertThatThrownBy(() -> parse(empty))
+        .hasMessageContainingAll("KV_DATA_DIR has no value", "a new store");
+    assertThatThrownBy(() -> OptionParser.node(null, empty)).hasMessageContaining("KV_DATA_DIR");
+    assertThat(warnings(empty)).isEmpty();
+  }
 
-    assertThat(serve.warnings())
+  @ParameterizedTest
+  @ValueSource(strings = {"peers", "join"})
+  void emptyListOfMembersDoesNotFormANewCluster(String option) throws IOException {
+    String variable = "KV_" + option.toUpperCase(Locale.ROOT);
+    String path = file(option + " =", StandardCharsets.UTF_8);
+
+    for (String empty : List.of("", " ", ",")) {
+      assertThatThrownBy(() -> warnings(Map.of(variable, empty)))
+          .hasMessageContainingAll(variable + " has no value", "a cluster of its own");
+      assertThatThrownBy(() -> warnings(Map.of(), "--" + option, empty))
+          .hasMessageContainingAll("--" + option + " has no value", "a cluster of its own");
+    }
+    assertThatThrownBy(() -> warnings(Map.of(), "--config", path)).hasMessageContaining("line 1");
+    for (String other : List.of("--peers", "--join", "--join-required")) {
+      assertThat(warnings(Map.of(variable, ""), other, "9002"))
+          .hasSize(other.equals("--" + option) ? 0 : 1);
+    }
+    assertThat(OptionParser.node(null, Map.of("KV_ID", "251", variable, ""))).isNotNull();
+
+    Files.createFile(directory.resolve(DataDirectory.IDENTITY));
+    assertThat(warnings(Map.of(variable, ""))).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"KV_TLS_ALLOWED_NAMES, ''", "KV_TLS_ALLOWED_NAMES, ','", "KV_TLS_OPERATORS, ''"})
+  void emptyListOfNamesIsRefusedOnlyWithTls(String variable, String value) {
+    Map<String, String> empty = Map.of(variable, value, "KV_TLS_CERT", "");
+
+    assertThatThrownBy(() -> warnings(empty, "--tls-cert=c", "--tls-key=k", "--tls-ca=a"))
+        .hasMessageContainingAll(variable + " has no value", "every certificate");
+    assertThat(warnings(empty)).hasSize(2);
+  }
+
+  @Test
+  void otherEmptyValuesCauseAWarning() throws IOException {
+    String path = file("log-to = file\ncluster-secret-file =\n", StandardCharsets.UTF_8);
+    Map<String, String> environment =
+        Map.of("KV_LOG_TO", "", "KV_LOG_LEVEL", "", "KV_VERSION", "", "KV_HTTP_PORT", "tcp://a:1");
+
+    assertThat(warnings(environment, "--config", path))
         .satisfiesExactlyInAnyOrder(
-            warning -> assertThat(warning).contains("line 3: peers has no value"),
-            warning -> assertThat(warning).contains("line 4: cluster-secret-file has no value"));
+            warning -> assertThat(warning).contains("KV_LOG_LEVEL has no value"),
+            warning -> assertThat(warning).contains("line 2: cluster-secret-file has no value"));
+  }
+
+  /** Of a node whose data is in {@link #directory}. */
+  private List<String> warnings(Map<String, String> environment, String... options) {
+    List<String> words =
+        new ArrayList<>(List.of("--id=1", "--port=9001", "--data-dir=" + directory));
+    words.addAll(List.of(options));
+    OptionParser.Request request =
+        OptionParser.parse(words.toArray(String[]::new), environment, "test");
+    return ((OptionParser.Serve) request).warnings();
   }
 
   @Test

@@ -450,6 +450,9 @@ public final class RootCommand implements Callable<Integer> {
   private List<String> chosenEndpoints() {
     Integer alone = port;
     List<String> given = endpoints;
+    if (usesDefaultEndpoints() && terminal.environment().containsKey("KV_ENDPOINTS")) {
+      throw new UsageError("KV_ENDPOINTS is empty: set it, or unset it to use localhost");
+    }
     if (alone != null) {
       if (given != null) {
         throw new UsageError("--port cannot be combined with --endpoints");
