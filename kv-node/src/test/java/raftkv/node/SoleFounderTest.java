@@ -58,6 +58,43 @@ final class SoleFounderTest extends MemberCluster {
   }
 
   @Test
+  void itDoesNotTakeItsOwnResponseForThatOfTheCluster() {
+    formToGrow();
+    List<KvNode> others = List.of(joinAsVoter(2), joinAsVoter(3));
+    write(node(1), put("kept"));
+    pass(200);
+    running().toList().forEach(KvNode::kill);
+
+    KvNode wiped = start(joinService(create(1), List.of()));
+    pass(5_000);
+
+    assertThat(wiped.status().raft().lastIndex()).isZero();
+    assertThat(wiped.status().condition().text())
+        .contains("service:9001 leads to this node", "Only for a new cluster")
+        .doesNotContain("remove it");
+    others.forEach(KvNode::start);
+    network.aliases.put("service:9001", address(2));
+    awaitRole(wiped, MemberRole.VOTER);
+    assertThat(wiped.machine.get(ValueCluster.key("kept"))).isNotNull();
+  }
+
+  @Test
+  void itFormsIfItRequiresOnlyItself() {
+    found(1);
+
+    assertServes(start(joinService(node(1), List.of(address(1)))));
+  }
+
+  /** The name is meant for all nodes, but leads to node 1 for now. */
+  private KvNode joinService(KvNode node, List<String> required) {
+    network.aliases.put("service:9001", address(1));
+    List<String> all = List.of(address(1), "service:9001");
+    node.tuning =
+        config -> config.withJoin(new JoinSettings(all, required, node.address, false, false));
+    return node;
+  }
+
+  @Test
   void itTakesAReplicaButDoesNotPromoteIt() {
     form(1);
     joinAsReplica(2);

@@ -38,6 +38,9 @@ final class Joiner {
   private static final long RETRY_NANOS = 500_000_000L;
   private static final long REPEAT_LOG_NANOS = 30_000_000_000L;
 
+  /** The reason with which a node refuses its own request. */
+  static final String LEADS_HERE = "the address leads to this node";
+
   /** How much an attempt tells about the node's prospects, in ascending order. */
   private enum Result {
     NO_RESPONSE,
@@ -173,14 +176,11 @@ final class Joiner {
     if (mayForm || !isFounder()) {
       return;
     }
-    // Several founders hold each other back. A sole founder has only these responses to go by.
-    boolean awaitsAll =
-        context.config.raft().founders().size() == 1 && settings.required().isEmpty();
     List<String> awaited =
-        (awaitsAll ? otherAddresses() : settings.required())
+        (awaitsAll() ? otherAddresses() : settings.required())
             .stream().distinct().filter(this::isSilent).toList();
     if (!awaited.isEmpty()) {
-      holdFormation(awaited, awaitsAll ? "--join" : "--join-required");
+      holdFormation(awaited, awaitsAll() ? "--join" : "--join-required");
       return;
     }
     mayForm = true;
@@ -188,10 +188,26 @@ final class Joiner {
     context.raft.allowFormation(true);
   }
 
+  /** Several founders hold each other back. A sole founder has only the responses to go by. */
+  private boolean awaitsAll() {
+    return context.config.raft().founders().equals(List.of(context.self()))
+        && settings.required().isEmpty();
+  }
+
+  /**
+   * Whether one address alone decides if this node forms a cluster. That may be a name for all
+   * nodes, so a response from this node itself proves nothing.
+   */
+  boolean dependsOnOneAddress() {
+    return isBlank() && awaitsAll() && otherAddresses().size() == 1;
+  }
+
   /** A node may be unable to reach its own address, as behind a NAT. */
   private List<String> otherAddresses() {
+    String listed = ports.transport().startupAddresses().get(context.self());
     return settings.addresses().stream()
         .filter(address -> !address.equalsIgnoreCase(settings.advertised()))
+        .filter(address -> !address.equalsIgnoreCase(listed))
         .toList();
   }
 
@@ -200,14 +216,16 @@ final class Joiner {
   }
 
   private void holdFormation(List<String> awaited, String option) {
-    Condition obstacle =
-        new Condition(
-            Condition.Kind.FORMING,
-            "waiting for a response from "
-                + String.join(", ", awaited)
-                + ", which may belong to an existing cluster: start each, or remove it from "
-                + option
-                + " if it has no data");
+    String names = String.join(", ", awaited);
+    String reason =
+        ("waiting for a response from " + names + ", which may belong to an existing cluster:")
+            + (" start each, or remove it from " + option + " if it has no data");
+    if (Objects.requireNonNull(attempts.get(awaited.getFirst())).sentence().contains(LEADS_HERE)) {
+      reason =
+          (names + " leads to this node. If a cluster exists, add another member to --join.")
+              + " Only for a new cluster, pass this node's address as --join-required";
+    }
+    Condition obstacle = new Condition(Condition.Kind.FORMING, reason);
     if (!obstacle.equals(formationObstacle)) {
       formationObstacle = obstacle;
       LOG.warn("{} node={}", obstacle, context.self());

@@ -135,6 +135,8 @@ public final class Members {
     } else if (!(request.operation() instanceof Operation.Join join && join.node().equals(from))) {
       reply.accept(
           Outcome.refused(Refusal.invalid("a node may only ask to join under its own id")));
+    } else if (from.equals(context.self()) && joiner.dependsOnOneAddress()) {
+      answer.accept(Outcome.refused(Refusal.notReady(Joiner.LEADS_HERE)));
     } else if (context.raft.leader() == null) {
       // The joiner retries by itself, and a founder is waiting to learn whether a cluster exists.
       reply.accept(Outcome.refused(Refusal.noLeader()));
