@@ -3,6 +3,7 @@ package raftkv.cli.load;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -90,14 +91,57 @@ class ExportFilesTest {
 
     names.forEach(name -> assertThat(folder.resolve(name)).hasContent(name));
     Files.writeString(folder.resolve(".env"), "someone else's");
-    run(ExitCode.DONE, "sync web/ --yes --from", folder);
-    run(ExitCode.DONE, "sync web/ --yes --dot-files keep --from", folder);
+    for (String options : List.of("--yes", "--yes --dot-files keep")) {
+      assertThat(run(ExitCode.DONE, "sync web/ " + options + " --from", folder).err())
+          .containsOnlyOnce("skipped")
+          .contains("'.env'");
+    }
     assertThat(stored()).isEqualTo(before);
 
     run(ExitCode.DONE, "sync web/ --yes --dot-files skip --from", folder);
     export(ExitCode.DONE);
     assertThat(names)
         .noneMatch(name -> Files.exists(folder.resolve(name), LinkOption.NOFOLLOW_LINKS));
+  }
+
+  @Test
+  void dotFileThatIsAddedToACopyWithoutLinksIsSynced() throws IOException {
+    cluster.client().put("web/.exported", "1");
+    export(ExitCode.DONE);
+    Path copy = parent.resolve("copy");
+    try (Stream<Path> files = Files.walk(folder, FileVisitOption.FOLLOW_LINKS)) {
+      for (Path file : files.toList()) {
+        Files.copy(file, copy.resolve(folder.relativize(file)));
+      }
+    }
+    run(ExitCode.DONE, "sync web/ --check --from", copy);
+    Files.writeString(copy.resolve(".htpasswd"), "added");
+
+    assertThat(run(ExitCode.USAGE, "sync web/ --yes --from", copy).err()).contains("'.htpasswd'");
+    run(ExitCode.DONE, "sync web/ --yes --dot-files keep --from", copy);
+
+    assertThat(stored()).map(KvEntry::key).contains("web/.exported", "web/.htpasswd");
+  }
+
+  @Test
+  void loadMakesALeasedKeyPermanentOnlyIfForced() throws IOException {
+    run(ExitCode.DONE, "put web/token secret --ttl 1h");
+    List<KvEntry> before = stored();
+    Path file =
+        Files.writeString(parent.resolve("export"), run(ExitCode.DONE, "export web/").out());
+
+    for (String load :
+        List.of("load", "load --dry-run", "load --add-prefix a/", "put --from-file")) {
+      assertThat(run(ExitCode.USAGE, load, file).err()).contains("never expire", "--force");
+    }
+    assertThat(run(ExitCode.DONE, "load --dry-run --force", file).out())
+        .contains("update\tweb/token", "1 to update");
+    run(ExitCode.DONE, "sync web/ --yes --from", file);
+    run(ExitCode.DONE, "revert --prefix web/ --dry-run --from", file);
+    assertThat(stored()).isEqualTo(before);
+
+    run(ExitCode.DONE, "load --force", file);
+    assertThat(stored()).hasSameSizeAs(before).allMatch(entry -> entry.leaseId() == 0);
   }
 
   @Test

@@ -181,7 +181,7 @@ class LoadFormatsTest {
     try (LoadFile file =
         LoadFile.open(
             "-", new ByteArrayInputStream(bytes), LoadEntry.Style.RAW, LoadEntry.Limits.NONE)) {
-      assertThatThrownBy(() -> file.check(false))
+      assertThatThrownBy(() -> file.check(false, true))
           .hasMessageStartingWith("line " + (max + 3) + " of stdin: an earlier line has the key");
     }
   }

@@ -52,7 +52,8 @@ final class DryRun {
       var read = root.client().async().get(entry.key(), ReadMode.LINEARIZABLE);
       return () -> {
         KvEntry now = Futures.on(read).entry();
-        boolean isSame = now != null && now.value().equals(entry.value());
+        // A load also takes the key off its lease.
+        boolean isSame = now != null && now.leaseId() == 0 && now.value().equals(entry.value());
         list(entry.key(), now == null ? Effect.CREATE : isSame ? Effect.UNCHANGED : Effect.UPDATE);
         return ExitCode.DONE;
       };

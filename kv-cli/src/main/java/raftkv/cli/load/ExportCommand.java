@@ -128,7 +128,7 @@ public final class ExportCommand implements Subcommand {
               + leasedEntries
               + ", such as '"
               + firstLeasedKey
-              + "'. Once loaded they never expire");
+              + "'. 'load' stores them only with --force, and they then never expire");
     }
   }
 

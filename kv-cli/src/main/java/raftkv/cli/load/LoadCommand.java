@@ -64,7 +64,7 @@ public final class LoadCommand implements Subcommand {
 
   @Option(
       names = "--force",
-      description = "Accept doubtful lines, repeated keys and an empty file.")
+      description = "Accept doubtful lines, repeated or leased keys, and an empty file.")
   private boolean force;
 
   enum Syntax {

@@ -113,18 +113,30 @@ public final class LoadFile implements AutoCloseable {
    * Reads and checks all lines.
    *
    * @param force whether doubtful lines, repeated keys and an empty file are accepted
+   * @param storesLeased whether the caller would store the keys that an export marks as leased
    * @throws UsageError for the first line that is refused
    */
-  public Facts check(boolean force) throws IOException {
+  public Facts check(boolean force, boolean storesLeased) throws IOException {
     try (Lines lines = lines()) {
       Set<Long> keys = new HashSet<>();
       long entries = 0;
+      String leasedKey = null;
       for (LoadEntry entry = lines.nextOrLeased(); entry != null; entry = lines.nextOrLeased()) {
         entries += lines.isLeased() ? 0 : 1;
         if (!force) {
           lines.refuseIfDoubtful(OR_FORCE);
           refuseIfRepeated(entry.key(), keys, lines);
         }
+        // The mark alone is harmless: that of a lock has no entry.
+        if (lines.isLeased()) {
+          leasedKey = keyPrefix + entry.key();
+        } else if (storesLeased && !force && entry.key().equals(leasedKey)) {
+          String harm = "'" + leasedKey + "' had a lease or TTL, and would never expire: ";
+          throw lines.mistake(harm + "remove the line, or use 'sync', which skips it" + OR_FORCE);
+        }
+      }
+      if (!force) {
+        lines.refuseIfNoAssignment(OR_FORCE);
       }
       if (entries == 0 && !force && !lines.isExport(true)) {
         throw noEntries(name);
@@ -194,6 +206,8 @@ public final class LoadFile implements AutoCloseable {
     private boolean insideExport;
 
     private boolean hasExport;
+    private boolean hasProperty;
+    private boolean hasAssignment;
 
     /**
      * Starts at the beginning of the file.
@@ -254,6 +268,17 @@ public final class LoadFile implements AutoCloseable {
       String doubt = doubt();
       if (doubt != null) {
         throw mistake(doubt + otherRemedy);
+      }
+    }
+
+    /**
+     * Refuses properties without any KEY=VALUE. Java accepts any text as properties, even an
+     * encrypted file or an error message. To be called at the end.
+     */
+    public void refuseIfNoAssignment(String otherRemedy) {
+      if (hasProperty && !hasAssignment) {
+        String remedy = "if it is not encrypted or an error page, put = after its keys";
+        throw new UsageError(name + ": no line has the form KEY=VALUE: " + remedy + otherRemedy);
       }
     }
 
@@ -371,6 +396,10 @@ public final class LoadFile implements AutoCloseable {
     private @Nullable LoadEntry parsed() {
       try {
         LoadEntry entry = LoadEntry.parse(line, length, style, limits);
+        if (entry != null && style == LoadEntry.Style.PROPERTIES && !hasAssignment) {
+          hasProperty = true;
+          hasAssignment = OtherFormat.isAssignment(new String(line, StandardCharsets.UTF_8));
+        }
         return entry == null || keyPrefix.isEmpty() ? entry : entry.under(keyPrefix, limits);
       } catch (UsageError bad) {
         String what = String.valueOf(bad.getMessage());

@@ -75,7 +75,7 @@ public final class LoadRun {
             orElse(said.getMaxValueBytes(), DEFAULT_VALUE_BYTES));
     try (LoadFile file =
         LoadFile.open(name, root.terminal().in(), options.style(), limits, options.keyPrefix())) {
-      LoadFile.Facts facts = file.check(options.force());
+      LoadFile.Facts facts = file.check(options.force(), true);
       if (options.dryRun()) {
         return new DryRun(root).run(file);
       }

@@ -50,6 +50,12 @@ enum OtherFormat {
   /** As list prints it. A JSON string has no real tab or line end that an export would escape. */
   JSON_ESCAPE("JSON with escapes of its own: use --raw", "[^ \\t]++\\t[{\\[]"),
 
+  /**
+   * These may have a line that passes for a property. The last is OpenSSL's "Salted__" in Base64.
+   */
+  OPAQUE(
+      "a web page or an encrypted file: check what produced it",
+      "(?i:<!doctype|<html|<\\?xml)|-----BEGIN |U2FsdGVkX1"),
   NO_PROPERTY(
       "a format other than properties: write KEY=VALUE, and start a comment with #",
       ";|//|[\\[{\"']|- |---\\s*$|(export|set)\\s++[^\\s=:]"),
@@ -98,7 +104,7 @@ enum OtherFormat {
       case COMMENT, COLUMNS, BLANK_END, OLD_LINE_ENDS, TAB_IN_VALUE -> style != Style.PROPERTIES;
       case JSON, ASSIGNMENT, YAML, CSV, QUOTES -> style != Style.PROPERTIES && !isDeclared;
       case WINDOWS_PATH, BACKSLASH, JSON_ESCAPE -> style == Style.ESCAPED && !isDeclared;
-      case NO_PROPERTY, SECTION, PROPERTY_BACKSLASH, PROPERTY_PATH, PROPERTY_BLANK_END ->
+      case OPAQUE, NO_PROPERTY, SECTION, PROPERTY_BACKSLASH, PROPERTY_PATH, PROPERTY_BLANK_END ->
           style == Style.PROPERTIES;
       case NO_SEPARATOR, QUOTED_PROPERTY, PROPERTY_COMMENT ->
           style == Style.PROPERTIES && !isDeclared;
@@ -150,6 +156,11 @@ enum OtherFormat {
    */
   static @Nullable String doubtAbout(String line, Style style, boolean isDeclared) {
     return style != Style.PROPERTIES && isPlain(line) ? null : examine(line, style, isDeclared);
+  }
+
+  /** Whether a line of properties begins with KEY= or KEY:, and is no markup. */
+  static boolean isAssignment(String line) {
+    return !line.startsWith("<") && !NO_SEPARATOR.begins(line);
   }
 
   /** A quick test for the usual lines, in which {@link #examine} would find nothing. */

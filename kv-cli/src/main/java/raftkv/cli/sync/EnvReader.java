@@ -3,6 +3,8 @@ package raftkv.cli.sync;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,10 @@ final class EnvReader {
   private final SourceText text;
   private final InputStream in;
   private final Source source;
+
+  /** The variables that the current assignment has expanded, and their values. */
+  private final Map<String, KvValue> variables = new HashMap<>();
+
   private long linesRead;
 
   /** Where the current assignment starts. */
@@ -65,7 +71,8 @@ final class EnvReader {
       }
       String rest = next.substring(assignment.end());
       String value = rest.startsWith("'") || rest.startsWith("\"") ? quoted(rest) : bare(rest);
-      source.set(line, assignment.group(1), KvValue.of(value));
+      source.set(line, assignment.group(1), KvValue.of(value), variables);
+      variables.clear();
     }
   }
 
@@ -173,6 +180,7 @@ final class EnvReader {
               : "only a ${NAME} from an earlier line or file is expanded, never the environment";
       throw source.mistake(line, what + ": to keep each $, put the value in single quotes");
     }
+    variables.put(name, value);
     return value.toText();
   }
 

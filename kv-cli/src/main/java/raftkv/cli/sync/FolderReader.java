@@ -80,7 +80,7 @@ final class FolderReader {
       for (Path child : children) {
         source.checkNode(Source.NO_LINE, ancestors.size(), ++nodes);
         String name = child.getFileName().toString();
-        if (isData(path, name)) {
+        if (select(path, name)) {
           add(child, path + name);
         }
       }
@@ -90,24 +90,37 @@ final class FolderReader {
     ancestors.remove(folder);
   }
 
-  /** A .htpasswd must not be lost, nor a developer's .env be deployed, so the user decides. */
-  private boolean isData(String path, String name) {
+  /**
+   * Returns whether to read a file or folder. A .htpasswd must not be lost, nor a developer's .env
+   * be deployed, so the user decides.
+   */
+  private boolean select(String path, String name) {
     if (!name.startsWith(".")) {
       return true;
     }
     if (name.startsWith("..") || name.equals(".git")) {
       return false;
     }
-    if (dotFiles != DotFiles.SKIP && Files.exists(root.resolve(EXPORT_MARK))) {
-      // Its state has exactly the keys. A hidden file beside that is someone else's.
-      return Files.exists(root.resolve(CONFIG_MAP_LINK).resolve(path + name));
+    Path state = root.resolve(CONFIG_MAP_LINK);
+    boolean isExport = dotFiles != DotFiles.SKIP && Files.exists(root.resolve(EXPORT_MARK));
+    if (isExport && Files.exists(state.resolve(path + name))) {
+      return true;
     }
-    if (dotFiles == null && !OF_TOOLS.matcher(name).matches()) {
+    if (dotFiles == DotFiles.SKIP || (dotFiles == null && OF_TOOLS.matcher(name).matches())) {
+      return false;
+    }
+    // A hidden file beside a live export is someone else's. A copy without links is the user's own.
+    if (isExport && Files.isSymbolicLink(state)) {
+      String cause = "', which is not from the export: to sync it, use a copy made with cp -rL";
+      source.warnings().add("warning: skipped '" + path + name + cause);
+      return false;
+    }
+    if (dotFiles == null) {
       throw source.mistake(
           ("'" + path + name + "' starts with a dot: add --dot-files keep,")
               + " or --dot-files skip if the prefix should have no such keys");
     }
-    return dotFiles == DotFiles.KEEP;
+    return true;
   }
 
   private void add(Path child, String key) throws IOException {

@@ -1,6 +1,7 @@
 package raftkv.cli.sync;
 
 import java.io.IOException;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.load.LoadEntry;
 import raftkv.cli.load.LoadFile;
@@ -17,8 +18,9 @@ final class LineFormats {
     try (LoadFile.Lines lines = lines(text, source, LoadEntry.Style.PROPERTIES)) {
       for (LoadEntry entry = lines.next(); entry != null; entry = lines.next()) {
         lines.refuseIfDoubtful("");
-        source.set(lines.number(), entry.key(), entry.value());
+        source.set(lines.number(), entry.key(), entry.value(), Map.of());
       }
+      lines.refuseIfNoAssignment("");
     }
   }
 

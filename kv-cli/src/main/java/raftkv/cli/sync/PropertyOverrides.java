@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * What a properties file overrides in earlier ones. Spring Boot takes a list from one file only,
@@ -19,6 +20,8 @@ import java.util.regex.Pattern;
  * a[0], a[1]       a[0], or a    the earlier keys are removed
  * a                a[0]          the same
  * a[404]           a[500]        both stay: without an element 0, this is a map
+ * a[404]           a[0], or a    refused: a list has no gaps, and a map would keep a[404]
+ * a[0]             a[]           refused: only Spring Boot's own reader takes a[] for a list
  * a[0], a[1]       a[1]          refused, as by Spring Boot
  * a.0, a.1         a.0           refused: a.1 goes if this is a list, and stays in a map
  * max-size         maxSize       refused: both would be written
@@ -72,10 +75,25 @@ final class PropertyOverrides {
 
   /** Returns the earlier keys that must go, apart from those that the later file sets again. */
   List<String> replacedIn(Source earlier) {
-    return earlier.keys().filter(key -> isReplaced(key, earlier)).toList();
+    Set<String> maps = mapsIn(earlier);
+    return earlier.keys().filter(key -> isReplaced(key, earlier, maps)).toList();
   }
 
-  private boolean isReplaced(String key, Source earlier) {
+  /** Returns the overridden names whose indexes have a gap, so that they cannot be lists. */
+  private Set<String> mapsIn(Source earlier) {
+    Map<String, Set<String>> indexes = new HashMap<>();
+    earlier
+        .keys()
+        .flatMap(key -> namesOf(key, earlier).stream())
+        .filter(old -> old.index.startsWith("[") && replacing.containsKey(relaxed(old.text)))
+        .forEach(old -> indexes.computeIfAbsent(old.text, _ -> new HashSet<>()).add(old.index));
+    indexes
+        .values()
+        .removeIf(all -> IntStream.range(0, all.size()).allMatch(i -> all.contains("[" + i + "]")));
+    return indexes.keySet();
+  }
+
+  private boolean isReplaced(String key, Source earlier, Set<String> maps) {
     for (Name old : namesOf(key, earlier)) {
       Name name = replacing.get(relaxed(old.text));
       if (name == null) {
@@ -90,6 +108,10 @@ final class PropertyOverrides {
                   + (isSpelledAlike
                       ? " file: write a list as a[0], or set all keys of a map again"
                       : " file: spell them alike"));
+        }
+        if (maps.contains(old.text)) {
+          String remedy = "set it again, or remove it from the earlier file";
+          throw later.mistake("it would remove '" + key + "', which is a map's key: " + remedy);
         }
         return true;
       }
@@ -111,6 +133,7 @@ final class PropertyOverrides {
   /** Returns the same text for all names that Spring Boot takes for one property. */
   static String relaxed(String name) {
     return name.toLowerCase(Locale.ROOT)
+        .replace("[]", "")
         .replace('.', '/')
         .replace('[', '/')
         .replace("]", "")

@@ -1,8 +1,12 @@
 package raftkv.cli.sync;
 
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -39,10 +43,17 @@ final class Source {
   private final String prefix;
   private final LoadEntry.Limits limits;
   private final TreeMap<byte[], Value> entries = new TreeMap<>(Arrays::compareUnsigned);
+  private final List<String> warnings = new ArrayList<>();
   private @Nullable Source whole;
   private long bytes;
 
-  private record Value(KvValue value, long line, boolean isLeased) {}
+  /**
+   * The value of a key.
+   *
+   * @param variables what it has expanded, if it is from one of several .env files
+   */
+  private record Value(
+      KvValue value, long line, boolean isLeased, Map<String, KvValue> variables) {}
 
   Source(String name, String prefix, LoadEntry.Limits limits) {
     this.name = name;
@@ -65,6 +76,11 @@ final class Source {
     return entries.size();
   }
 
+  /** What the user should know about the source. Readers add to it. */
+  List<String> warnings() {
+    return warnings;
+  }
+
   /** Of keys and values. */
   long bytes() {
     return bytes;
@@ -76,20 +92,47 @@ final class Source {
 
   /** Adds an entry, and refuses a second one with its key. */
   void add(long line, String key, KvValue value, boolean isLeased) {
-    Value earlier = put(key, new Value(value, line, isLeased));
+    Value earlier = put(key, new Value(value, line, isLeased, Map.of()));
     if (earlier != null) {
       throw collision(line, key, earlier.line());
     }
   }
 
-  /** Adds an entry, for a format in which the last one with a key wins. */
-  void set(long line, String key, KvValue value) {
-    var _ = put(key, new Value(value, line, false));
+  /**
+   * Adds an entry, for a format in which the last one with a key wins.
+   *
+   * @param variables those that the value has expanded
+   */
+  void set(long line, String key, KvValue value, Map<String, KvValue> variables) {
+    Map<String, KvValue> all = new HashMap<>(whole == null ? Map.of() : variables);
+    if (all.remove(key) != null) {
+      // A=${A}:x depends on whatever the previous A did.
+      all.putAll(Objects.requireNonNull(find(key)).variables());
+    }
+    var _ = put(key, new Value(value, line, false, Map.copyOf(all)));
   }
 
-  /** Adds the entries of a part, which replace those with their keys. */
+  /**
+   * Adds the entries of a part, which replace those with their keys. It must not change a variable
+   * that another key has expanded: Compose would leave the old value there, but Next.js and Vite
+   * would put in the new one.
+   */
   void setAll(Source part) {
-    entries.putAll(part.entries);
+    Map<String, Value> overrides = new HashMap<>();
+    part.entries.forEach((key, value) -> {
+      if (entries.put(key, value) != null) {
+        overrides.put(Keys.of(key), value);
+      }
+    });
+    entries.forEach((key, value) -> {
+      for (Map.Entry<String, KvValue> used : value.variables().entrySet()) {
+        Value later = overrides.get(used.getKey());
+        if (later != null && !later.value().equals(used.getValue())) {
+          String stale = "'%1$s' was expanded with the earlier ${%2$s}: set '%1$s' after this line";
+          throw part.mistake(later.line(), stale.formatted(Keys.of(key), used.getKey()));
+        }
+      }
+    });
   }
 
   void remove(String key) {
@@ -98,11 +141,13 @@ final class Source {
 
   /** Returns the key's value here, or else in the files that were merged before this one. */
   @Nullable KvValue get(String key) {
+    Value found = find(key);
+    return found == null ? null : found.value();
+  }
+
+  private @Nullable Value find(String key) {
     Value found = entries.get(Keys.toBytes(key));
-    if (found != null) {
-      return found.value();
-    }
-    return whole == null ? null : whole.get(key);
+    return found != null || whole == null ? found : whole.find(key);
   }
 
   private @Nullable Value put(String key, Value value) {

@@ -88,6 +88,7 @@ public final class SyncCommand implements Subcommand {
       shared.terminal().requirePerson("sync", "--yes, or --dry-run to see the changes");
     }
     Source source = from.read(shared.terminal().in(), prefix, entryLimits(shared));
+    source.warnings().forEach(shared::note);
     try {
       return new Run(shared, prefix, source).run();
     } catch (UncheckedIOException e) {

@@ -138,7 +138,7 @@ public final class RevertCommand implements Subcommand {
               LoadFile.open(
                   name, shared.terminal().in(), LoadEntry.Style.ESCAPED, LoadEntry.Limits.LARGEST);
           LoadFile.Lines lines = file.lines()) {
-        LoadFile.Facts facts = file.check(force);
+        LoadFile.Facts facts = file.check(force, false);
         ExportedState target = new ExportedState(lines, file.name(), keys);
         CountResult now = shared.client().count(keys, ReadMode.LINEARIZABLE);
         compare(now, target, facts.entries());

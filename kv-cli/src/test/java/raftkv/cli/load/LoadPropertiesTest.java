@@ -9,11 +9,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -141,6 +144,19 @@ class LoadPropertiesTest {
       })
   void validLineIsAccepted(String line) {
     assertThat(OtherFormat.doubtAbout(line, Style.PROPERTIES, false)).isNull();
+  }
+
+  @Test
+  void fileWithoutAnyAssignmentIsLoadedOnlyIfForced(@TempDir Path directory) throws IOException {
+    String file = Files.writeString(directory.resolve("a.properties"), "a 1\nb 2\n").toString();
+    try (CallFixture fixture = new CallFixture()) {
+      Call refused = fixture.call("load", "--format", "properties", file);
+
+      assertThat(refused.code()).isEqualTo(2);
+      assertThat(refused.err()).contains("no line has the form KEY=VALUE", "--force");
+      assertThat(fixture.call("list").out()).isEmpty();
+      assertThat(fixture.call("load", "--force", "--format", "properties", file).code()).isZero();
+    }
   }
 
   @Test

@@ -56,6 +56,7 @@ class SourcesTest {
         arguments(".env", "A='a$$b'\nB=\"a\\$\\$b\"\nC='# c'", "{A=a$$b, B=a$$b, C=# c}"),
         arguments("a.yaml", "a: '&b'\nb: &b null\nc: &c ''", "{a=&b, b=, c=}"),
         arguments("a.properties", "a=\"x\" # y\nb 1\\n2\nc", "{a=\"x\" # y, b=1\n2, c=}"),
+        arguments("a.properties", "a 1\n\tb\\ c\\\n  = <html>", "{a=1, b c=<html>}"),
         arguments(
             "a.json",
             "{\"a\": [1234567890123456789012, 1.10, -0, 1E3]}",
@@ -120,6 +121,9 @@ class SourcesTest {
         arguments(".env", "A=1\u200b", 1, "ZERO WIDTH SPACE"),
         arguments(".env", "A=1\nB=\0", 2, "not UTF-8 text"),
         arguments("a.properties", "a=1\ndb:\n  host: x", 2, "nested YAML"),
+        arguments("a.properties", "<!DOCTYPE html>\n<style>\ncolor: red;", 1, "web page"),
+        arguments("a.properties", "-----BEGIN AGE ENCRYPTED FILE-----\nYWdlLQ==", 1, "encrypted"),
+        arguments("a.properties", "U2FsdGVkX1+abc\nYWdlLQ==", 1, "encrypted"),
         arguments("a.properties", "a=1 \r\n", 1, "trailing whitespace"),
         arguments("a.properties", "path=C:\\temp\\new", 1, "Windows path"));
   }
@@ -248,6 +252,7 @@ class SourcesTest {
         "maxSize: 1|max-size: 2|would not override",
         "l: [a, b]|l[0]: x|would not override",
         "{'l[0]': a, 'l[1]': b}|l[0]: x|'l[0]' would not override 'l'",
+        "l: [a, b]|l[]: x|would not override",
         "l: [a, b]|l.0: x|would not override",
         "a: 1|~~|blank",
         "a: 1|# b: 2|blank",
@@ -263,16 +268,23 @@ class SourcesTest {
       delimiter = '|',
       value = {
         "env|A=1;B=2|B=3;C=${A}${B}|{A=1, B=3, C=13}",
-        "env|A=1;B=${A}|A=2|{A=2, B=1}",
+        "env|A=1;B=${A}|A=2;B=${A}|{A=2, B=2}",
+        "env|A=1;B=${A}|A=1|{A=1, B=1}",
+        "env|A=1;B=${A};B=x|A=2|{A=2, B=x}",
+        "env|A=1;B=${A};A=2|C=3;D=${C};C=4|{A=2, B=1, C=4, D=3}",
+        "env|P=a;P=${P}b|P=${P}c|{P=abc}",
         "env|a_b=1;l[0]=1;l[1]=2|A_B=2;l[0]=3|{A_B=2, a_b=1, l[0]=3, l[1]=2}",
         "env|A=1|# none|{A=1}",
         "properties|a=1;b=2|b=;c=3|{a=1, b=, c=3}",
         "properties|a=1\\|b=2|{a=1, b=2}",
         "properties|l[0]=a;l[1]=b;ll[0]=c;l.size=2|l[0]=x|{l.size=2, l[0]=x, ll[0]=c}",
-        "properties|l[0].a=1;l[0].b=2;l[10].a=3|l[0].a=4|{l[0].a=4}",
+        "properties|l[0].a=1;l[0].b=2;l[1].a=3|l[0].a=4|{l[0].a=4}",
         "properties|l[0]=a;l[1]=b;m=a,b|l=x,y;m[0]=z|{l=x,y, m[0]=z}",
         "properties|m[404]=a;m[k]=b|m[500]=c;m[j]=d|{m[404]=a, m[500]=c, m[j]=d, m[k]=b}",
         "properties|m[4][0]=a;m[4][1]=b;m[5][0]=c|m[4][0]=d|{m[4][0]=d, m[5][0]=c}",
+        "properties|m[404]=a|m[0]=b;m[404]=a|{m[0]=b, m[404]=a}",
+        "properties|l[0].m[404]=a|l[0].x=b|{l[0].x=b}",
+        "properties|l[]=a;m[]=b|l[]=c;n[]=d|{l[]=c, m[]=b, n[]=d}",
         "properties|s.0=a;s.1=b|s.1=c|{s.0=a, s.1=c}",
         "properties|s.0=a;s.1=b;e.404=c|s.0=d;s.1=e;e=f|{e=f, e.404=c, s.0=d, s.1=e}"
       })
@@ -298,6 +310,19 @@ class SourcesTest {
         "properties|l[0]=a;l[1]=b|l.0=c|would not override",
         "properties|l.0=a|l=c|would not override",
         "properties|a=1|b=2;spring.config.activate.on-profile=prod|line 2 of",
+        "properties|l[0]=a|l[]=b,c|'l[]' would not override 'l[0]'",
+        "properties|l[]=a,b|l[0]=c|'l[0]' would not override 'l[]'",
+        "properties|l=a|l[]=b|'l[]' would not override 'l'",
+        "properties|m[404]=a|m[0]=b|would remove 'm[404]'",
+        "properties|m[404].text=a|m=b|would remove 'm[404].text'",
+        "properties|m[404]=a;m[405]=b|m[0]=c;m[404]=a|would remove 'm[405]'",
+        "properties|a=1|$ANSIBLE_VAULT,1.1,AES256;6231;3633|no line has the form KEY=VALUE",
+        "properties|a=1|# a=2;Bad Gateway;<b>Error:</b>|no line has the form KEY=VALUE",
+        "env|H=dev;URL=pg://${H}/x|H=prod|'URL' was expanded with the earlier ${H}",
+        "env|H=dev|URL=pg://${H}/x;H=prod|'URL' was expanded with the earlier ${H}",
+        "env|H=dev;URL=${H};URL=${URL}/x|H=prod|'URL' was expanded with the earlier ${H}",
+        "env|H=dev;URL=${H}|H=prod;URL=${URL}/x|'URL' was expanded with the earlier ${H}",
+        "env|A=1;B=${A};C=${B}|A=2;B=${A}|'C' was expanded with the earlier ${B}",
         "properties|a=1|;|blank",
         "env|A=1|;|blank",
         "env|A=1|;B=${C}|line 2 of"
@@ -306,6 +331,12 @@ class SourcesTest {
       String format, String base, String override, String cause) {
     assertThatThrownBy(() -> mergeAs(format, base.replace(';', '\n'), override.replace(';', '\n')))
         .hasMessageContainingAll("1." + format, cause);
+  }
+
+  @Test
+  void expansionIsCheckedAgainstEveryLaterFile() {
+    assertThatThrownBy(() -> mergeAs("env", "A=1", "B=${A}", "# none", "C=1\nA=2"))
+        .hasMessageContainingAll("line 2 of", "3.env", "set 'B' after this line");
   }
 
   @Test

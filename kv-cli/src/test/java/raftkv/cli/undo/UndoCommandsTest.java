@@ -225,7 +225,7 @@ class UndoCommandsTest {
 
     assertThat(revertFrom(export, "--prefix k/").out()).startsWith("skip\tk/lock\ncreate");
     assertThat(state()).containsOnlyKeys("k/value");
-    call("load " + directory.resolve("export"));
+    call("load --force " + directory.resolve("export"));
     assertThat(state()).containsOnlyKeys("k/lock", "k/value");
   }
 
