@@ -100,6 +100,7 @@ final class Merge {
 
   /** Adds the merged keys to the result. */
   void finish() {
+    result.checkExpansions();
     if (merged != null) {
       merged.addTo(result);
     }

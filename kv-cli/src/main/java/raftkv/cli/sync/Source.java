@@ -44,6 +44,10 @@ final class Source {
   private final LoadEntry.Limits limits;
   private final TreeMap<byte[], Value> entries = new TreeMap<>(Arrays::compareUnsigned);
   private final List<String> warnings = new ArrayList<>();
+
+  /** The last part that has replaced each key. */
+  private final Map<String, Source> overriding = new HashMap<>();
+
   private @Nullable Source whole;
   private long bytes;
 
@@ -112,23 +116,27 @@ final class Source {
     var _ = put(key, new Value(value, line, false, Map.copyOf(all)));
   }
 
-  /**
-   * Adds the entries of a part, which replace those with their keys. It must not change a variable
-   * that another key has expanded: Compose would leave the old value there, but Next.js and Vite
-   * would put in the new one.
-   */
+  /** Adds the entries of a part, which replace those with their keys. */
   void setAll(Source part) {
-    Map<String, Value> overrides = new HashMap<>();
     part.entries.forEach((key, value) -> {
       if (entries.put(key, value) != null) {
-        overrides.put(Keys.of(key), value);
+        overriding.put(Keys.of(key), part);
       }
     });
+  }
+
+  /**
+   * Refuses a part that has changed a variable which another key had expanded: Compose would leave
+   * the old value there, but Next.js and Vite would put in the new one.
+   */
+  void checkExpansions() {
     entries.forEach((key, value) -> {
       for (Map.Entry<String, KvValue> used : value.variables().entrySet()) {
-        Value later = overrides.get(used.getKey());
-        if (later != null && !later.value().equals(used.getValue())) {
-          String stale = "'%1$s' was expanded with the earlier ${%2$s}: set '%1$s' after this line";
+        Source part = overriding.get(used.getKey());
+        Value later = part == null ? null : part.find(used.getKey());
+        if (part != null && later != null && !later.value().equals(used.getValue())) {
+          String stale =
+              "'%1$s' was expanded with the earlier ${%2$s}: set '%1$s' in full after this line";
           throw part.mistake(later.line(), stale.formatted(Keys.of(key), used.getKey()));
         }
       }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -336,7 +337,9 @@ class SourcesTest {
   @Test
   void expansionIsCheckedAgainstEveryLaterFile() {
     assertThatThrownBy(() -> mergeAs("env", "A=1", "B=${A}", "# none", "C=1\nA=2"))
-        .hasMessageContainingAll("line 2 of", "3.env", "set 'B' after this line");
+        .hasMessageContainingAll("line 2 of", "3.env", "set 'B' in full after this line");
+    assertThatCode(() -> mergeAs("env", "A=1\nB=${A}", "A=2", "A=3\nB=${A}"))
+        .doesNotThrowAnyException();
   }
 
   @Test
