@@ -21,6 +21,7 @@ const (
 	keys       = 1000
 	maxSeconds = 600
 	tick       = 2 * time.Millisecond
+	retryPause = 2 * time.Second // after which a node without room ends a stream
 )
 
 type load struct {
@@ -157,10 +158,10 @@ func get(client *etcd.Client, times int, hasFailed *atomic.Bool) {
 	}
 }
 
-// Reports "watching" once all watches are created. While the node has no room, the stream retries.
+// Reports "watching" once each watch has been created, and "admitted" if it was too quick for a retry.
 func openStream(client *etcd.Client, id string, watches int) {
 	// Each watcher has a stream of its own.
-	stream := etcd.NewWatcher(client)
+	stream, begin := etcd.NewWatcher(client), time.Now()
 	for range watches {
 		responses := stream.Watch(client.Ctx(), "quiet", etcd.WithCreatedNotify())
 		if first := <-responses; !first.Created || first.Err() != nil {
@@ -176,6 +177,9 @@ func openStream(client *etcd.Client, id string, watches int) {
 		}()
 	}
 	report("crowd", "watching", id)
+	if time.Since(begin) < retryPause {
+		report("crowd", "admitted", id)
+	}
 }
 
 func arrive(endpoint string) {

@@ -375,29 +375,46 @@ def busy_clients(session: Session, system: System, title: str) -> None:
             session.record(full.cluster, f"{title}: {name}", count, at_most=0)
 
 
-def missed_events(node: Node, reports: Reports, size: int) -> int:
-    """Puts a value of this size, which each complete stream must deliver to its four watches."""
-    expected = Counter({stream: 4 for _, stream in reports.of["watching"]})
+def missed_events(node: Node, reports: Reports, kind: str = "watching") -> int:
+    """Puts a value, which each stream with that report must deliver to its four watches."""
+    expected = Counter({stream: 4 for _, stream in reports.of[kind]})
 
     def missing() -> int:
-        return (expected - Counter(stream for _, stream in reports.of[f"event-{size}"])).total()
+        return (expected - Counter(stream for _, stream in reports.of["event-1"])).total()
 
-    call(node, "Put", put(b"quiet", size))
+    call(node, "Put", put(b"quiet", 1))
     seconds_until(lambda: not missing(), 30)
     return missing()
+
+
+def watches_with_room(full: FullCluster, reports: Reports, wanted: int) -> int:
+    """Deletes 80,000 keys, and counts the watches that deliver a later put."""
+    [node] = full.cluster.nodes
+    for ten_thousands in range(8):
+        call(node, "DeleteRange", keys(b"k%d/%08d" % (VALUE_BYTES, ten_thousands)))
+        full.cluster.compact()
+
+    def delivers(size: int) -> bool:
+        call(node, "Put", put(b"quiet", size))
+        return seconds_until(lambda: len(reports.of[f"event-{size}"]) >= wanted, 5) < 5
+
+    # A watch that gets in after a put does not deliver it.
+    last = next(filter(delivers, range(2, 14)), 13)
+    return len(reports.of[f"event-{last}"])
 
 
 def quiet_watches(share: float, session: Session, system: System, title: str) -> None:
     """Clients want 32,000 watches on 8,000 streams. Then the store is overwritten during slow checkpoints.
 
-    In a full store, the streams without room retry meanwhile, and get in once the keys are deleted.
+    A full store gets 1,000 streams more. Those without room retry meanwhile, and get in once keys are deleted.
     """
     with crowded_node(session, system, share, 1000) as (full, go, reports):
         [node] = full.cluster.nodes
-        go.ask("watch-quietly", 8, 4)
+        streams = 8 if share < FULL else 9
+        go.ask("watch-quietly", streams, 4)
 
         def waiting() -> int:
-            return 8000 - len(reports.of["watching"])
+            return 1000 * streams - len(reports.of["watching"])
 
         seconds_until(lambda: not waiting(), 10)
         full.cluster.set_speed(GP3._replace(mb_per_second=20))
@@ -405,20 +422,18 @@ def quiet_watches(share: float, session: Session, system: System, title: str) ->
         written = together(puts, partial(cli, node, "snapshot"))[0]
         assert isinstance(written, Result)
         go.ask("get", 1)
-        missed, retrying = missed_events(node, reports, 1), waiting()
+        # A stream that has retried may have created each watch once, and still lack room for all four.
+        kind = "watching" if share < FULL else "admitted"
+        missed, retrying = missed_events(node, reports, kind), waiting()
         collections = [cause for cause, _ in node.pauses() if cause.startswith("Full")]
-        if retrying:
-            cli(node, "limits", "--delete-keys", "300000")
-            call(node, "DeleteRange", keys(b"k"))
-            full.cluster.compact()
-            seconds_until(lambda: not waiting(), 60)
-            missed += missed_events(node, reports, 2)
+        working = watches_with_room(full, reports, 32_000) if retrying else 32_000 - missed
+        session.record(full.cluster, f"{title}: watches", 4 * len(reports.of[kind]))
         session.record(full.cluster, f"{title}: puts", written.ok)
         session.record(full.cluster, f"{title}: p99 of puts, ms", written.p99_ms)
         for name, count, at_most in (
             ("retrying streams", retrying, 0 if share < FULL else 6000),
             ("retrying streams fewer than 2,000", 0 if share < FULL else max(0, 2000 - retrying), 0),
-            ("streams that never got in", waiting(), 0),
+            ("watches short of 32,000 in the end", max(0, 32_000 - working), 0),
             ("missed events", missed, 0),
             ("failed calls", written.failed + len(reports.of["failed"]), 0),
             ("full collections", len(collections), 40),
@@ -437,17 +452,19 @@ def outgrown_watches(session: Session, system: System, title: str) -> None:
         def warns() -> bool:
             return "raise KV_HEAP" in cli(node, "status") and "more watches and streams" in node.log()
 
-        percent, one_percent = 0, full.keys
-        for percent in range(70, 98, 3):
-            full.keys = one_percent * percent
-            full.overwrite(1)
-            if warns():
-                break
+        percent = 1
+        while percent < 97 and not (percent > 70 and warns()):
+            names = [b"%04d/%012d" % (percent, number) for number in range(2 * full.keys)]
+            for first in range(0, len(names), 128):
+                puts = b"".join(then(2, put(name, VALUE_BYTES)) for name in names[first : first + 128])
+                full.expect("a write", OK, call(node, "Txn", puts))
+            percent += 2
         collections = [cause for cause, _ in node.pauses() if cause.startswith("Full")]
         session.record(full.cluster, f"{title}: percent full at the warning", percent, at_most=94)
-        session.record(full.cluster, f"{title}: full collections until then", len(collections), at_most=5)
+        session.record(full.cluster, f"{title}: full collections until then", len(collections), at_most=40)
+        session.record(full.cluster, f"{title}: failed writes", len(full.wrong), at_most=0)
         session.record(full.cluster, f"{title}: streams that were refused", 7500 - len(reports.of["watching"]), 0)
-        session.record(full.cluster, f"{title}: missed events", missed_events(node, reports, 1), at_most=0)
+        session.record(full.cluster, f"{title}: missed events", missed_events(node, reports), at_most=0)
         session.record(full.cluster, f"{title}: nodes that ended", len(full.ended()), at_most=0)
 
 

@@ -75,11 +75,11 @@ final class ConnectionGuard implements GuardedMethods.Guard {
     CallKind kind = kindOf(method);
     Runnable reject = () -> call.abort(errors.overloaded("memory for incoming requests", method));
     Excess excess = limit.admit(kind, method.getType().clientSendsOneMessage() ? reject : null);
-    if (excess != null) {
-      call.abort(
-          kind == CallKind.SHORT
-              ? errors.overloaded(excess.limit(), method)
-              : errors.tooManyStreams(call, excess.limit(), isEtcdWatch(call) && !excess.isOwn()));
+    if (excess != null && kind == CallKind.SHORT) {
+      call.abort(errors.overloaded(excess.limit(), method));
+    } else if (excess != null) {
+      errors.logRefusal(call, "too many streams: " + excess.limit());
+      call.abort(Errors.tooManyStreams(excess.limit(), isEtcdWatch(call) && !excess.isOwn()));
     }
     return excess == null;
   }

@@ -111,14 +111,12 @@ public final class Errors {
   }
 
   /**
-   * Logs that a long-lived call is above the limit, and returns its error.
+   * The error of a long-lived call above the limit.
    *
    * @param shouldResume whether etcd's clients should resume it, which they do after UNAVAILABLE
    */
-  StatusRuntimeException tooManyStreams(
-      GuardedCall<?, ?> call, String limit, boolean shouldResume) {
+  public static StatusRuntimeException tooManyStreams(String limit, boolean shouldResume) {
     String message = "too many streams and lock waiters: " + limit;
-    logRefusal(call, message);
     Code code = shouldResume ? Code.UNAVAILABLE : Code.RESOURCE_EXHAUSTED;
     return new ErrorStatus(code, "TOO_MANY_STREAMS", message)
         .with("outcome", "NOT_APPLIED")

@@ -221,6 +221,7 @@ final class NodeHost implements Platform.Host {
                 KvServices::of,
                 (server, shared) -> EtcdServices.of(server, shared, config.etcdVersion())));
     netty.inbound().refuseEarly(EtcdServices.earlyRefusal(created.shedding(), monitoring.calls));
+    netty.inbound().refuseAfterPause(EtcdServices.pausedRefusal(monitoring.calls));
     netty.serveHttp(startup.dependencies().wallMillis(), gateway(created.methods(), requests));
     return created;
   }

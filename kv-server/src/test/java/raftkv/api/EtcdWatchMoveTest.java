@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -39,10 +40,14 @@ class EtcdWatchMoveTest {
   }
 
   @Test
-  void aStreamWhoseFirstWatchHasNoRoomEndsAtOnce() {
+  void aStreamWhoseFirstWatchHasNoRoomEndsHoweverOldItIs() {
     leaveRoomFor(0);
+    EtcdWatchClient client = stream();
+    service.requests.nowNanos += 3_600 * SECOND;
 
-    EtcdWatchClient client = stream().create(watch());
+    client.create(watch());
+    assertThat(client.status).isNull();
+    service.loop.runTimers();
 
     assertThat(client.messages).isEmpty();
     assertSentAway(client, "watches on this node");
@@ -112,8 +117,7 @@ class EtcdWatchMoveTest {
   @Test
   void aWatchThatCouldNotResumeKeepsItsStream() {
     EtcdWatchClient quiet = stream(GO).create(watch());
-    service.requests.log.apply(
-        new Put(null, Bytes.wrap("other".getBytes(UTF_8)), KvValue.text("value")));
+    put("other", 1);
     service.requests.log.apply(new Compact(null, service.machine.appliedIndex()));
     service.requests.changed();
     EtcdWatchClient recent = stream(GO).create(watch());
@@ -126,6 +130,29 @@ class EtcdWatchMoveTest {
     assertThat(quiet.status).isNull();
     assertSentAway(recent, "cut off");
     assertSentAway(resumed, "cut off");
+  }
+
+  @Test
+  void behindTheHistoryOnlyAPlainWatchOfAnExistingKeyIsMoved() {
+    put("a", 1);
+    EtcdWatchClient range = stream(GO).create(watch());
+    EtcdWatchClient waiter = stream(GO).create(watch().clearRangeEnd());
+    EtcdWatchClient withPrevious = stream(GO).create(watch().clearRangeEnd().setPrevKv(true));
+    EtcdWatchClient absent =
+        stream(GO).create(watch().clearRangeEnd().setKey(ByteString.copyFromUtf8("b")));
+    IntStream.range(0, 5).forEach(_ -> put("other", 1 << 19));
+
+    service.requests.loseContact();
+    service.loop.runTimers();
+
+    assertSentAway(waiter, "cut off");
+    assertThat(List.of(range, withPrevious, absent)).allMatch(client -> client.status == null);
+  }
+
+  private void put(String key, int size) {
+    service.requests.log.apply(
+        new Put(null, Bytes.wrap(key.getBytes(UTF_8)), KvValue.bytes(new byte[size])));
+    service.requests.changed();
   }
 
   @Test

@@ -189,6 +189,7 @@ class EtcdWatchTest {
     EtcdWatchClient third = reading(ALL).create(large);
 
     assertThat(first.last().getCancelReason()).contains("watches on this stream");
+    service.loop.runTimers();
     assertThat(third.status.getDescription()).contains("watches on this node");
     first.cancel(0);
     assertThat(reading(ALL).create(large).last().getCanceled()).isFalse();
@@ -208,7 +209,9 @@ class EtcdWatchTest {
     assertThat(other.last().getCanceled()).isFalse();
 
     service.streamHeap.setLimit(1 << 10);
-    assertThat(reading(ALL).create(watch).status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+    EtcdWatchClient late = reading(ALL).create(watch);
+    service.loop.runTimers();
+    assertThat(late.status.getCode()).isEqualTo(Status.Code.UNAVAILABLE);
     assertThat(service.watches.count()).isEqualTo(5);
     leaking.call.cancel("gone", null);
     other.cancel(0);

@@ -2,21 +2,22 @@ package raftkv.e2e.clients;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static raftkv.e2e.clients.JetcdClient.bytes;
 import static raftkv.e2e.cluster.Waiting.eventually;
 
-import io.etcd.jetcd.Client;
-import io.etcd.jetcd.Election;
-import io.etcd.jetcd.election.LeaderResponse;
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,6 +28,10 @@ import raftkv.e2e.cluster.Installation;
 import raftkv.e2e.cluster.Link;
 import raftkv.e2e.cluster.NodeProcess;
 import raftkv.e2e.cluster.PausedThread;
+import raftkv.e2e.cluster.Waiting;
+import raftkv.proto.etcd.election.ElectionGrpc;
+import raftkv.proto.etcd.election.LeaderRequest;
+import raftkv.proto.etcd.election.LeaderResponse;
 
 /** What etcd's Go client and jetcd do with their watches when a node cannot serve them. */
 @Tag("release")
@@ -135,8 +140,12 @@ class WatchOutageIT extends WatchFixture {
     List<EtcdWatchers> plain = watch(new Spec(node));
     Spec strict = new Spec(node);
     strict.requiresLeader = true;
+    Spec early = new Spec(node);
+    early.password = "before authentication is on";
+    EtcdWatchers withPassword = go(early, 20);
+    withPassword.awaitCreated();
     List<EtcdWatchers> requiring = watch(strict);
-    List<String> observed = observe(node);
+    CompletableFuture<String> observed = observe(node);
 
     cluster.without(node).forEach(NodeProcess::kill);
     requiring.forEach(client -> client.awaitEnd("no leader"));
@@ -145,12 +154,12 @@ class WatchOutageIT extends WatchFixture {
     start();
 
     assertWorking(plain);
+    assertResumedAfter(CUT_OFF, List.of(withPassword));
     assertWorking(behindCompaction);
     assertThat(plain.getLast().breaks("")).isZero();
     assertThat(behindCompaction).allMatch(client -> client.breaks("") == 0);
     etcdctl().run("put", "chief/1", "elected");
-    eventually("Observe reports").until(() -> !observed.isEmpty());
-    assertThat(observed).containsExactly("elected");
+    assertThat(observed).succeedsWithin(Waiting.PATIENCE).isEqualTo("elected");
   }
 
   @Test
@@ -172,28 +181,15 @@ class WatchOutageIT extends WatchFixture {
     assertThat(clients).allMatch(client -> client.breaks("") == 0);
   }
 
-  /** Returns the values, or the end, that an observer of the election "chief" gets. */
-  private List<String> observe(NodeProcess node) {
-    List<String> seen = new CopyOnWriteArrayList<>();
-    Client client = closeLater(JetcdClient.connect(List.of(node.endpoint())));
-    Election.Listener listener =
-        new Election.Listener() {
-          @Override
-          public void onNext(LeaderResponse response) {
-            seen.add(response.getKv().getValue().toString());
-          }
-
-          @Override
-          public void onError(Throwable error) {
-            seen.add(error.toString());
-          }
-
-          @Override
-          public void onCompleted() {
-            seen.add("completed");
-          }
-        };
-    client.getElectionClient().observe(bytes("chief"), listener);
-    return seen;
+  /** Returns the first leader of the election "chief". jetcd's observer would require a leader. */
+  private CompletableFuture<String> observe(NodeProcess node) {
+    ManagedChannel channel =
+        Grpc.newChannelBuilder(node.endpoint(), InsecureChannelCredentials.create()).build();
+    closeLater(channel::shutdownNow);
+    LeaderRequest name =
+        LeaderRequest.newBuilder().setName(ByteString.copyFromUtf8("chief")).build();
+    Iterator<LeaderResponse> leaders = ElectionGrpc.newBlockingStub(channel).observe(name);
+    return CompletableFuture.supplyAsync(
+        () -> leaders.next().getKv().getValue().toStringUtf8(), Thread::startVirtualThread);
   }
 }

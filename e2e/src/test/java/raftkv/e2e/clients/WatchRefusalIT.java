@@ -102,7 +102,9 @@ class WatchRefusalIT extends WatchFixture {
   void aCertificateThatIsNotAllowedEndsTheWatch() {
     NodeProcess node = create(1);
     ExternalCa ca = ExternalCa.root("root");
-    TlsFiles own = ca.issue("CN=kv1", Usage.BOTH, "dns:localhost", "ip:127.0.0.1").write(directory.resolve("own"));
+    TlsFiles own =
+        ca.issue("CN=kv1", Usage.BOTH, "dns:localhost", "ip:127.0.0.1")
+            .write(directory.resolve("own"));
     node.install(
         null,
         "--tls-cert=" + own.certificate(),

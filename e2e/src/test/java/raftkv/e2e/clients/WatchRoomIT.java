@@ -56,7 +56,7 @@ class WatchRoomIT extends WatchFixture {
     assertWorking(moving);
     assertThat(moving).anyMatch(client -> client.breaks(NO_STREAM) > 0);
     retrying.forEach(client -> client.awaitBreak(NO_STREAM));
-    full.awaitLog("refused etcdserverpb.Watch/Watch of", "KV_HEAP");
+    full.awaitLog("no room for a watch", "KV_HEAP");
     crowd.getFirst().close();
     assertWorking(retrying);
   }

@@ -1,6 +1,8 @@
 package raftkv.api.etcd;
 
 import com.google.protobuf.MessageLite;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -71,9 +73,20 @@ final class AuthCalls extends AuthGrpc.AuthImplBase {
         request.getName(),
         request.getPassword(),
         deadline(),
-        node.call(observer),
+        Call.unary(node.errors, this::loginError, null, observer, MessageLite::getSerializedSize),
         token ->
             AuthenticateResponse.newBuilder().setHeader(node.header()).setToken(token).build());
+  }
+
+  /**
+   * Go's client logs in to resume a watch, and gives it up after any error in etcd's words. While
+   * authentication is off, its stream has no token, so {@link CutOffWatches} ends it in an outage.
+   */
+  private StatusRuntimeException loginError(Refusal refusal) {
+    StatusRuntimeException error = EtcdErrors.of(refusal);
+    return error.getStatus().getCode() == Status.Code.UNAVAILABLE && !node.machine.isAuthEnabled()
+        ? EtcdErrors.inOurWords(Status.Code.UNAVAILABLE, refusal)
+        : error;
   }
 
   @Override

@@ -25,7 +25,7 @@ import raftkv.ports.EventLoop;
  *   a stream stays if it                      because
  *   is not Go's                               old versions of jetcd never resume a watch
  *   has a token                               Go logs in for each stream, which needs a quorum
- *   has a watch behind a client's compaction  that watch could not resume
+ *   has a watch from before the history       that watch might not resume
  * </pre>
  *
  * <p>Owned by the loop.
@@ -80,7 +80,7 @@ final class CutOffWatches {
   private void moveBatch(Iterator<WatchStream> streams) {
     for (int i = 0; i < STREAMS_PER_TURN && streams.hasNext(); i++) {
       WatchStream stream = streams.next();
-      if (!stream.isBehindCompaction()) {
+      if (stream.canResume()) {
         stream.sendAway("this node is cut off: use another one");
       }
     }

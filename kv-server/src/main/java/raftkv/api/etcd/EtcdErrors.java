@@ -184,7 +184,7 @@ enum EtcdErrors {
   }
 
   /** An error that etcd does not have. */
-  private static StatusRuntimeException inOurWords(Code code, Refusal refusal) {
+  static StatusRuntimeException inOurWords(Code code, Refusal refusal) {
     return new ErrorStatus(code, refusal.reason().name(), refusal.sentence())
         .with("outcome", refusal.fate().name())
         .build();

@@ -10,11 +10,14 @@ import java.util.Map;
 import java.util.stream.Stream;
 import raftkv.api.ApiServer;
 import raftkv.api.CallMetrics;
+import raftkv.api.Errors;
 import raftkv.api.LeaderGuard;
 import raftkv.api.Shedding;
 import raftkv.errors.Refusal;
 import raftkv.net.inbound.EarlyRefusal;
+import raftkv.net.inbound.PausedRefusal;
 import raftkv.proto.etcd.KVGrpc;
+import raftkv.proto.etcd.WatchGrpc;
 
 /** All services of etcd's API on one node. */
 public final class EtcdServices {
@@ -58,6 +61,17 @@ public final class EtcdServices {
           return true;
         };
     return new EarlyRefusal(rule, Shedding.MIN_QUEUED_NANOS, error);
+  }
+
+  /** Sends the watch streams without room to another node, before gRPC sees them. */
+  public static PausedRefusal pausedRefusal(CallMetrics metrics) {
+    MethodDescriptor<?, ?> watch = WatchGrpc.getWatchMethod();
+    StatusRuntimeException error =
+        Errors.tooManyStreams("this node has no room for another watch", true);
+    return new PausedRefusal(
+        "/" + watch.getFullMethodName(),
+        error,
+        () -> metrics.countRefused(watch, error.getStatus(), 0));
   }
 
   private static List<ServerServiceDefinition> guarded(

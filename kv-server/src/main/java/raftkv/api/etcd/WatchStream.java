@@ -14,6 +14,7 @@ import raftkv.api.Errors;
 import raftkv.api.GuardedCall;
 import raftkv.errors.Outcome;
 import raftkv.errors.Refusal;
+import raftkv.net.inbound.PausedRefusal;
 import raftkv.node.contract.RequestDeadline;
 import raftkv.proto.etcd.WatchCreateRequest;
 import raftkv.proto.etcd.WatchCreateRequest.FilterType;
@@ -38,7 +39,7 @@ import raftkv.state.watch.Selection;
  *   the stream                        then                     because
  *   holds a large share, or is JSON   the watch is refused     no other node would admit it; its
  *                                                              client has no such retry
- *   has no other watch                it ends                  it has nothing to lose
+ *   has no other watch                it ends after a pause    it has nothing to lose
  *   is young                          it ends after a pause    it is still restoring its watches
  *   is old                            the watch is refused     its client may be leaking watches
  * </pre>
@@ -56,9 +57,6 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
   /** A client has resumed all watches of a stream within this time. */
   private static final long YOUNG_NANOS = 30_000_000_000L;
-
-  /** While no node has room, as many watches as fit work for this long between two attempts. */
-  private static final long PAUSE_NANOS = 2_000_000_000L;
 
   private final GuardedCall<?, ?> guarded = GuardedCall.current();
   private final Credentials credentials = guarded.credentials();
@@ -122,7 +120,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     } else if (wanted == NO_ID || (wanted != 0 && watchers.containsKey(wanted))) {
       refuse("mvcc: duplicate watch ID provided on the WatchStream");
     } else {
-      new Watcher(wanted == 0 ? freeId() : wanted, request.getPrevKv())
+      new Watcher(wanted == 0 ? freeId() : wanted, selection)
           .open(
               new ClientWatch.Request(
                   selection, request.getStartRevision(), request.getProgressNotify()));
@@ -149,13 +147,10 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   private void onNoRoom(ClientWatch.Request request, String reason) {
     errors.logRefusal(guarded, reason);
     boolean isYoung = node.requests.nowNanos() - openedNanos < YOUNG_NANOS;
-    if (guarded.isJson() || subscription.hasLargeShareWith(request)) {
-      refuse(reason);
-    } else if (watchers.isEmpty()) {
-      sendAway(reason);
-    } else if (isYoung) {
+    boolean isAtFault = subscription.hasLargeShareWith(request);
+    if ((isYoung || watchers.isEmpty()) && !isAtFault && !guarded.isJson()) {
       isEnding = true;
-      node.loop.schedule(() -> sendAway(reason), PAUSE_NANOS);
+      node.loop.schedule(() -> sendAway(reason), PausedRefusal.PAUSE_NANOS);
     } else {
       refuse(reason);
     }
@@ -168,11 +163,10 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     }
   }
 
-  /** Whether a client has compacted the revision at which one of the watches would resume. */
-  boolean isBehindCompaction() {
+  /** Whether Go's client could resume all watches on a new stream, without COMPACTED. */
+  boolean canResume() {
     History.View history = node.machine.history();
-    return history != null
-        && watchers.values().stream().anyMatch(watcher -> watcher.resumesAt < history.compacted);
+    return history == null || watchers.values().stream().allMatch(it -> it.canResume(history));
   }
 
   private void refuse(String reason) {
@@ -271,7 +265,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   /** The messages of one watch. */
   private final class Watcher implements ClientWatch.Receiver {
     private final long id;
-    private final boolean withPrevious;
+    private final Selection selection;
     private @Nullable ClientWatch watch;
 
     /** The log index up to which all events have been sent. */
@@ -280,9 +274,9 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     /** The revision that Go's client would ask for on a new stream. */
     private long resumesAt;
 
-    Watcher(long id, boolean withPrevious) {
+    Watcher(long id, Selection selection) {
       this.id = id;
-      this.withPrevious = withPrevious;
+      this.selection = selection;
     }
 
     void open(ClientWatch.Request request) {
@@ -298,6 +292,16 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
         watchers.remove(id);
         onNoRoom(request, refusal.sentence());
       }
+    }
+
+    /** A watch of an existing key, such as a lock waiter's, outlives the history (ADR 103). */
+    boolean canResume(History.View history) {
+      boolean outlivesHistory =
+          selection.range().isOneKey()
+              && selection.deletes()
+              && !selection.withPrevious()
+              && node.machine.now().get(selection.range().from()) != null;
+      return resumesAt >= Math.max(history.compacted, outlivesHistory ? 0 : history.completeFrom);
     }
 
     void cancel() {
@@ -335,8 +339,8 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       boolean streamed = ValueLoader.isStreamed(batch.bytes(), batch.changes().size());
       WireMessage body =
           streamed
-              ? WatchEvents.streamed(batch.changes(), withPrevious)
-              : WireMessage.concat(events.shared(batch.changes(), withPrevious));
+              ? WatchEvents.streamed(batch.changes(), selection.withPrevious())
+              : WireMessage.concat(events.shared(batch.changes(), selection.withPrevious()));
       WireMessage response = WireMessage.concat(List.of(head, body));
       if (streamed) {
         guarded.sendOn(node.service.readWorker(), () -> call.onNext(response), () -> {});

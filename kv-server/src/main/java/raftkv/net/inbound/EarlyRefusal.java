@@ -42,17 +42,22 @@ public final class EarlyRefusal {
   public EarlyRefusal(Rule rule, long minQueuedNanos, StatusRuntimeException error) {
     this.rule = rule;
     this.minQueuedNanos = minQueuedNanos;
-    this.trailers = new DefaultHttp2Headers().status(AsciiString.of("200"));
-    add("content-type", "application/grpc");
-    add("grpc-status", Integer.toString(error.getStatus().getCode().value()));
-    add("grpc-message", String.valueOf(error.getStatus().getDescription()));
-    byte[] details = error.getTrailers() == null ? null : error.getTrailers().get(DETAILS);
-    if (details != null) {
-      add(DETAILS.name(), Base64.getEncoder().withoutPadding().encodeToString(details));
-    }
+    this.trailers = trailersOf(error);
   }
 
-  private void add(String name, String value) {
+  static Http2Headers trailersOf(StatusRuntimeException error) {
+    Http2Headers trailers = new DefaultHttp2Headers().status(AsciiString.of("200"));
+    add(trailers, "content-type", "application/grpc");
+    add(trailers, "grpc-status", Integer.toString(error.getStatus().getCode().value()));
+    add(trailers, "grpc-message", String.valueOf(error.getStatus().getDescription()));
+    byte[] details = error.getTrailers() == null ? null : error.getTrailers().get(DETAILS);
+    if (details != null) {
+      add(trailers, DETAILS.name(), Base64.getEncoder().withoutPadding().encodeToString(details));
+    }
+    return trailers;
+  }
+
+  private static void add(Http2Headers trailers, String name, String value) {
     trailers.add(AsciiString.of(name), AsciiString.of(value));
   }
 

@@ -4,6 +4,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionHandler;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +31,10 @@ public final class InboundControl {
   static final ThreadLocal<@Nullable StartingCall> STARTING = new ThreadLocal<>();
 
   volatile @Nullable EarlyRefusal earlyRefusal;
+  volatile @Nullable PausedRefusal pausedRefusal;
+
+  /** The streams that wait for a {@link PausedRefusal}. */
+  final AtomicInteger paused = new AtomicInteger();
 
   /** See {@link #headerTableBytes()}. */
   final AtomicLong headerTables = new AtomicLong();
@@ -54,6 +59,11 @@ public final class InboundControl {
   /** Lets this refusal see each call before gRPC does. */
   public void refuseEarly(EarlyRefusal refusal) {
     earlyRefusal = refusal;
+  }
+
+  /** From now on, watch streams without room get this refusal. */
+  public void refuseAfterPause(PausedRefusal refusal) {
+    pausedRefusal = refusal;
   }
 
   /** A handler for a new connection, to be placed after TLS and before gRPC. */
@@ -89,6 +99,11 @@ public final class InboundControl {
       count(kind, connection, 1);
     }
     return exceeded;
+  }
+
+  /** The limit that a further watch of this connection would exceed; null if none. */
+  synchronized @Nullable Excess excessOfWatch(CallCounts connection) {
+    return connection.exceededBy(CallKind.WAITING, calls, limits, streamHeap);
   }
 
   synchronized void uncount(CallKind kind, CallCounts connection) {
