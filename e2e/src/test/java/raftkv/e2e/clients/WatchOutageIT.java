@@ -141,7 +141,7 @@ class WatchOutageIT extends WatchFixture {
     Spec strict = new Spec(node);
     strict.requiresLeader = true;
     Spec early = new Spec(node);
-    early.password = "before authentication is on";
+    early.password = "not-needed-yet";
     EtcdWatchers withPassword = go(early, 20);
     withPassword.awaitCreated();
     List<EtcdWatchers> requiring = watch(strict);

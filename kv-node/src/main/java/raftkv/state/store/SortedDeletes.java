@@ -21,6 +21,7 @@ final class SortedDeletes {
 
   /** Returns the offsets of the deletes in the run that begins at this number. */
   static short[] sort(Records.Table table, long start) {
+    @SuppressWarnings("ArrayRecordComponent") // Never compared for equality.
     record Delete(byte[] key, short offset) {}
     Delete[] deletes = new Delete[RUN];
     int count = 0;
@@ -57,7 +58,7 @@ final class SortedDeletes {
       } else {
         long from = Math.max(lowest, start);
         long end = Math.min(history.end, start + RUN);
-        spend.accept((end - from) / SCANNED_PER_UNIT);
+        spend.accept((end - from) / (range.isOneKey() ? Chunk.SIZE : SCANNED_PER_UNIT));
         goesOn = scan(history.table, from, end, range, visitor);
       }
     }
@@ -85,10 +86,13 @@ final class SortedDeletes {
 
   private static boolean scan(
       Records.Table table, long from, long end, KeyRange range, LongPredicate visitor) {
+    // One key is found by its hash, without touching the entries of other deletes.
+    boolean isOneKey = range.isOneKey();
+    int hash = isOneKey ? Chunk.hashOf(range.from()) : 0;
     for (long number = from; number < end; number++) {
-      if (table.chunkOf(number).isDelete(number)
-          && range.contains(table.keyOf(number))
-          && !visitor.test(number)) {
+      Chunk chunk = table.chunkOf(number);
+      boolean mayMatch = (!isOneKey || chunk.keyHash(number) == hash) && chunk.isDelete(number);
+      if (mayMatch && range.contains(table.keyOf(number)) && !visitor.test(number)) {
         return false;
       }
     }
