@@ -151,6 +151,27 @@ public final class HealthRules {
       return;
     }
     checkCondition(listed, report, available);
+    checkWarnings(member, report);
+    if (!available) {
+      return;
+    }
+    if (!report.replication().counts() && listed.role() != MemberRole.REPLICA) {
+      boolean isLearner = listed.role() == MemberRole.LEARNER;
+      add(
+          Kind.MEMBER_NOT_VOTING,
+          listed,
+          isLearner
+              ? " is a learner and does not vote yet"
+              : " lost its data and does not vote yet");
+    } else if (commitIndex != null && lags(report)) {
+      long lag = commitIndex - report.replication().reachedIndex();
+      String entries = TextFormat.count(lag) + (lag == 1 ? " entry" : " entries");
+      add(Kind.MEMBER_LAGGING, listed, " is " + entries + " behind the leader");
+    }
+  }
+
+  private void checkWarnings(Member member, NodeReport report) {
+    MemberStatus listed = member.listed();
     checkCertificate(listed, report.certificateEndMillis());
     if (report.capacity().watchesExceedHeap()) {
       add(Kind.WATCHES_EXCEED_HEAP, listed, " has " + WATCHES_EXCEED_HEAP);
@@ -167,22 +188,6 @@ public final class HealthRules {
           listed,
           " would form a second cluster if it lost its disk: restart it with --join-required "
               + otherVoters(listed));
-    }
-    if (!available) {
-      return;
-    }
-    if (!report.replication().counts() && listed.role() != MemberRole.REPLICA) {
-      boolean isLearner = listed.role() == MemberRole.LEARNER;
-      add(
-          Kind.MEMBER_NOT_VOTING,
-          listed,
-          isLearner
-              ? " is a learner and does not vote yet"
-              : " lost its data and does not vote yet");
-    } else if (commitIndex != null && lags(report)) {
-      long lag = commitIndex - report.replication().reachedIndex();
-      String entries = TextFormat.count(lag) + (lag == 1 ? " entry" : " entries");
-      add(Kind.MEMBER_LAGGING, listed, " is " + entries + " behind the leader");
     }
   }
 
