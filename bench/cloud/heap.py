@@ -388,11 +388,10 @@ def missed_events(node: Node, reports: Reports, kind: str = "watching") -> int:
 
 
 def watches_with_room(full: FullCluster, reports: Reports, wanted: int) -> int:
-    """Deletes 80,000 keys, and counts the watches that deliver a later put."""
+    """Deletes 80,000 keys, and counts the watches that deliver a later put. A compaction would end those that wait."""
     [node] = full.cluster.nodes
     for ten_thousands in range(8):
         call(node, "DeleteRange", keys(b"k%d/%08d" % (VALUE_BYTES, ten_thousands)))
-        full.cluster.compact()
 
     def delivers(size: int) -> bool:
         call(node, "Put", put(b"quiet", size))
