@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import raftkv.ports.ConnectionLimit.CallKind;
@@ -98,6 +99,47 @@ class InboundControlTest {
 
     assertThat(third.exceeded).singleElement().asString().contains("this node allows 40");
     assertThat(third.exceeded).noneMatch(Excess::isOwn);
+  }
+
+  @Test
+  void asManyWatchesAwaitTheirRefusalAsTheNodeAllowsStreams() {
+    refuseWatchesAfterPause();
+    List<MemoryConnection> retrying =
+        Stream.generate(() -> new MemoryConnection(control)).limit(40).toList();
+
+    List<Integer> streams = retrying.stream().map(InboundControlTest::watch).toList();
+    retrying.forEach(MemoryConnection::advanceOneSecond);
+    assertThat(retrying).allMatch(each -> each.calls.isEmpty());
+    assertThat(retrying.getFirst().hasResponse(streams.getFirst())).isFalse();
+    watch(third);
+    assertThat(third.exceeded).as("beyond the bound, the guards refuse at once").hasSize(1);
+
+    retrying.getFirst().advanceOneSecond();
+    assertThat(retrying.getFirst().hasResponse(streams.getFirst())).isTrue();
+    watch(third);
+    assertThat(third.exceeded).as("a refusal frees its place").hasSize(1);
+    retrying.forEach(MemoryConnection::disconnect);
+  }
+
+  @Test
+  void watchesThatAwaitTheirRefusalLeaveCapacityForShortCalls() {
+    refuseWatchesAfterPause();
+
+    for (int i = 0; i < 30; i++) {
+      watch(third);
+      assertThat(third.freeStreams()).isBetween(16, 18);
+    }
+  }
+
+  private void refuseWatchesAfterPause() {
+    var error = Status.UNAVAILABLE.asRuntimeException();
+    control.refuseAfterPause(new PausedRefusal("/watch", error, () -> {}));
+    open(first, CallKind.LONG_LIVED, 20);
+    open(second, CallKind.LONG_LIVED, 20);
+  }
+
+  private static int watch(MemoryConnection connection) {
+    return connection.open(new DefaultHttp2Headers().path("/watch").add("kind", "WAITING"));
   }
 
   @Test
