@@ -169,11 +169,16 @@ func openStream(client *etcd.Client, id string, watches int) {
 			return
 		}
 		go func() {
+			end := "ended"
 			for response := range responses {
 				for _, event := range response.Events {
 					report("crowd", fmt.Sprint("event-", len(event.Kv.Value)), id)
 				}
+				if response.CompactRevision != 0 {
+					end = "compacted"
+				}
 			}
+			report("crowd", end, id)
 		}()
 	}
 	report("crowd", "watching", id)

@@ -5,7 +5,8 @@ They run in crowd.go and raftkv.bench.clients.Crowd, which speak the protocol of
   connect ENDPOINTS COUNT                 opens the load's clients, each with one of the endpoints
   hold COUNT ENDPOINTS...                 opens clients, each with one of the lists, that keep a lease or report "lost"
   get TIMES                               each of the load's clients reads a key that often, or reports "failed"
-  watch-quietly STREAMS WATCHES           each watches "quiet": "watching", "admitted" or "refused", and "event-BYTES"
+  watch-quietly STREAMS WATCHES           each watches "quiet": "watching", "admitted" or "refused", "event-BYTES",
+                                          and "compacted" or "ended" if a watch stops
   quiet ENDPOINTS                         opens a client for each endpoint, which reports "took" for each call
   begin                                   starts the load's clock
   offer PER_SECOND DEADLINE ATTEMPTS      starts calls at that rate, however many are in flight

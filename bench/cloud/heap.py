@@ -388,18 +388,23 @@ def missed_events(node: Node, reports: Reports, kind: str = "watching") -> int:
 
 
 def watches_with_room(full: FullCluster, reports: Reports, wanted: int) -> int:
-    """Deletes 80,000 keys, and counts the watches that deliver a later put. A compaction would end those that wait."""
+    """Deletes 80,000 keys, and counts the watches that get in. Each must deliver a later put, or report COMPACTED.
+
+    That is right for a watch that has missed a put while it waited, once the deletes have pushed it out of the history.
+    """
     [node] = full.cluster.nodes
     for ten_thousands in range(8):
         call(node, "DeleteRange", keys(b"k%d/%08d" % (VALUE_BYTES, ten_thousands)))
 
+    def answered(size: int) -> int:
+        return len(reports.of[f"event-{size}"]) + len(reports.of["compacted"])
+
     def delivers(size: int) -> bool:
         call(node, "Put", put(b"quiet", size))
-        return seconds_until(lambda: len(reports.of[f"event-{size}"]) >= wanted, 5) < 5
+        return seconds_until(lambda: answered(size) >= wanted, 5) < 5
 
     # A watch that gets in after a put does not deliver it.
-    last = next(filter(delivers, range(2, 14)), 13)
-    return len(reports.of[f"event-{last}"])
+    return answered(next(filter(delivers, range(2, 14)), 13))
 
 
 def quiet_watches(share: float, session: Session, system: System, title: str) -> None:
@@ -429,7 +434,11 @@ def quiet_watches(share: float, session: Session, system: System, title: str) ->
         session.record(full.cluster, f"{title}: watches", 4 * len(reports.of[kind]))
         session.record(full.cluster, f"{title}: puts", written.ok)
         session.record(full.cluster, f"{title}: p99 of puts, ms", written.p99_ms)
+        compacted = [stream for _, stream in reports.of["compacted"]]
+        session.record(full.cluster, f"{title}: watches that waited beyond the history", len(compacted))
+        lost = {stream for _, stream in reports.of[kind]}.intersection(compacted)
         for name, count, at_most in (
+            ("other watches that ended", len(reports.of["ended"]) + len(lost), 0),
             ("retrying streams", retrying, 0 if share < FULL else 6000),
             ("retrying streams fewer than 2,000", 0 if share < FULL else max(0, 2000 - retrying), 0),
             ("watches short of 32,000 in the end", max(0, 32_000 - working), 0),
