@@ -22,6 +22,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import raftkv.cli.CleanEnvironment;
 import raftkv.e2e.cluster.Cluster;
@@ -218,6 +219,25 @@ class LaunchersIT {
             lines.stream().filter(line -> line.matches(".* Initializing '(io/grpc|com/google)/.*")))
         .anyMatch(line -> line.contains("/NettyClientHandler'"))
         .noneMatch(line -> line.startsWith(mainThread));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "backup f, '', true",
+    "export a/, '', false",
+    "export a/, ca.crt, true",
+    "--tls-ca=ca.crt list, '', true",
+    "load f --tls-ca ca.crt, '', true",
+    "member list, ca.crt, false",
+    "get k, ca.crt, false"
+  })
+  void cliUsesTheSecondCompilerOnlyForMuchCryptography(String words, String ca, boolean usesC2) {
+    Map<String, String> environment =
+        Map.of("JAVA_HOME", telling.toString(), "KV_JAVA_OPTS", "", "KV_TLS_CA", ca);
+    Program java = shell("sh", "kv-cli", "\"$0\" " + words, environment);
+
+    assertThat(java.out()).contains("raftkv.cli.Main");
+    assertThat(java.out().contains("-XX:TieredStopAtLevel=1")).isEqualTo(!usesC2);
   }
 
   @Test

@@ -118,9 +118,11 @@ final class ListCommand implements Subcommand {
     if (rawKey.contains("\n")) {
       throw new UsageError("the key '" + rawKey + "' has a newline: use --escape-keys or -o json");
     }
-    String line = rawKey + '\t' + value.toText();
-    misleadsLoad |= line.contains("\n") || line.endsWith("\r") || line.contains("\\");
-    misleadsLoad |= rawKey.contains(" ") || rawKey.contains("\t");
-    misleadsLoad |= Keys.isBinary(rawKey) || value instanceof KvValue.Raw;
+    misleadsLoad = misleadsLoad || value instanceof KvValue.Raw || Keys.isBinary(rawKey);
+    if (!misleadsLoad) {
+      String text = value.toText();
+      misleadsLoad = text.indexOf('\n') >= 0 || text.endsWith("\r") || text.indexOf('\\') >= 0;
+      misleadsLoad |= rawKey.contains(" ") || rawKey.contains("\t") || rawKey.contains("\\");
+    }
   }
 }

@@ -26,7 +26,8 @@ public final class ExportFormat {
   /** Marks a value of bytes that would otherwise be read as text. */
   public static final String BYTES = "\\{bytes}";
 
-  private static final byte[] HEX_DIGITS = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
+  /** How each byte is written: up to four characters from the lowest bits on, and their number. */
+  private static final long[] ESCAPES = escapes();
 
   private static final int BYTE_ORDER_MARK = 0xfeff;
   private static final int ZERO_WIDTH_SPACE = 0x200b;
@@ -140,23 +141,29 @@ public final class ExportFormat {
 
   /** Escapes bytes that are not text. Printable ASCII characters stay, except for backslashes. */
   public static String ofBytes(byte[] bytes) {
-    // Several times as fast as a StringBuilder in kv-cli, which runs without the C2 compiler.
+    // No branch depends on the data, because half of them would be mispredicted.
     byte[] written = new byte[4 * bytes.length];
     int length = 0;
     for (byte one : bytes) {
-      if (one == '\\') {
-        written[length++] = '\\';
-        written[length++] = '\\';
-      } else if (one >= ' ' && one < 0x7f) {
-        written[length++] = one;
-      } else {
-        written[length++] = '\\';
-        written[length++] = 'x';
-        written[length++] = HEX_DIGITS[one >> 4 & 0xf];
-        written[length++] = HEX_DIGITS[one & 0xf];
-      }
+      long escape = ESCAPES[one & 0xff];
+      written[length] = (byte) escape;
+      written[length + 1] = (byte) (escape >> 8);
+      written[length + 2] = (byte) (escape >> 16);
+      written[length + 3] = (byte) (escape >> 24);
+      length += (int) (escape >> 32);
     }
     return new String(written, 0, length, StandardCharsets.ISO_8859_1);
+  }
+
+  private static long[] escapes() {
+    long[] escapes = new long[256];
+    for (int one = 0; one < escapes.length; one++) {
+      long digits = Character.forDigit(one >> 4, 16) | Character.forDigit(one & 0xf, 16) << 8;
+      escapes[one] =
+          one >= ' ' && one < 0x7f ? 1L << 32 | one : 4L << 32 | digits << 16 | 'x' << 8 | '\\';
+    }
+    escapes['\\'] = 2L << 32 | '\\' << 8 | '\\';
+    return escapes;
   }
 
   /**

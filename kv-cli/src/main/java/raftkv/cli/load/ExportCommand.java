@@ -146,8 +146,8 @@ public final class ExportCommand implements Subcommand {
         firstLeasedKey = entry.key();
       }
       // println would copy the line through two buffers of characters.
-      String line = LoadEntry.line(entry) + System.lineSeparator();
-      out.writeBytes(line.getBytes(StandardCharsets.UTF_8));
+      out.writeBytes(LoadEntry.line(entry).getBytes(StandardCharsets.UTF_8));
+      out.write('\n');
       entries++;
     }
   }

@@ -166,10 +166,11 @@ public record LoadEntry(String key, KvValue value, int bytes) {
    */
   static String line(KvEntry entry) {
     String key = Escapes.ofKey(entry.key());
-    String value =
-        ExportFormat.value(entry.value().toBytes(), entry.value() instanceof KvValue.Text);
+    boolean isText = entry.value() instanceof KvValue.Text;
+    String value = ExportFormat.value(entry.value().toBytes(), isText);
     String line = key + '\t' + value;
-    if (OtherFormat.doubtAbout(line, Style.ESCAPED, false) == null) {
+    // What follows the mark of bytes looks like no other format, and would be slow to search.
+    if (OtherFormat.doubtAbout(isText ? line : key + '\t' + BYTES, Style.ESCAPED, false) == null) {
       return line;
     }
     String rest = '\t' + withEscapedBeginning(value);

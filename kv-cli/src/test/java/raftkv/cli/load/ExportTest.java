@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import raftkv.cli.CallFixture;
 import raftkv.cli.CallFixture.Call;
 import raftkv.cli.common.ExitCode;
+import raftkv.client.KvEntry;
 import raftkv.client.KvValue;
 import raftkv.client.fake.Refusal;
 import raftkv.client.fake.Treatment;
@@ -94,6 +95,18 @@ class ExportTest {
     assertThat(load.code()).as(load.err()).isZero();
     assertThat(contents(other)).isEqualTo(contents(fixture)).hasSize(hostile().size());
     assertThat(export.out().chars().filter(c -> c < ' ' && c != '\n' && c != '\t')).isEmpty();
+  }
+
+  /** The export does not search such values for other formats. */
+  @Test
+  void noKeyWithAnyValueAsBytesLooksLikeAnotherFormat() {
+    for (String key : hostile().keySet()) {
+      for (KvValue value : hostile().values()) {
+        String line = LoadEntry.line(new KvEntry(key, KvValue.of(value.toBytes()), 1, 1, 1, 0));
+
+        assertThat(OtherFormat.examine(line, LoadEntry.Style.ESCAPED, false)).as(line).isNull();
+      }
+    }
   }
 
   @Test

@@ -1,6 +1,7 @@
 package raftkv.cli.common.output;
 
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 import raftkv.cli.common.input.Utf8;
@@ -80,7 +81,7 @@ public final class ResultPrinter {
       out.println(entry(entry).with("found", true).with("node", by.nodeId()));
       return;
     }
-    bytes(entry.value());
+    out.writeBytes(entry.value().toBytes());
     if (format == Format.TEXT) {
       out.println();
     }
@@ -88,20 +89,19 @@ public final class ResultPrinter {
 
   /** Prints an entry of a list. */
   public void listed(KvEntry entry, boolean withValue) {
+    // Each print would copy its text through two buffers of characters.
     if (isJson()) {
-      out.println(withValue ? entry(entry) : metadata(entry));
-      return;
-    }
-    key(entry.key());
-    if (withValue) {
-      out.print('\t');
-      if (watched) {
-        out.print(visible(entry.value()));
-      } else {
-        bytes(entry.value());
+      Json json = withValue ? entry(entry) : metadata(entry);
+      out.writeBytes(json.toString().getBytes(StandardCharsets.UTF_8));
+    } else {
+      key(entry.key());
+      if (withValue) {
+        out.write('\t');
+        KvValue shown = watched ? KvValue.of(visible(entry.value())) : entry.value();
+        out.writeBytes(shown.toBytes());
       }
     }
-    out.println();
+    out.write('\n');
   }
 
   /** Prints a change of a key. */
@@ -138,15 +138,6 @@ public final class ResultPrinter {
     byte[] bytes = value.toBytes();
     String text = Utf8.text(bytes, 0, bytes.length);
     return text == null ? ExportFormat.ofBytes(bytes) : Escapes.visible(text);
-  }
-
-  private void bytes(KvValue value) {
-    if (value instanceof KvValue.Text text) {
-      out.print(text.text());
-    } else {
-      byte[] bytes = value.toBytes();
-      out.write(bytes, 0, bytes.length);
-    }
   }
 
   /**
