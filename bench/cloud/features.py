@@ -3,7 +3,8 @@
 The clusters stay up, and take turns in each row. The result has two tables:
 
 - A running cluster. Before it is timed, each cluster works until its compilers are done, and then so does each row.
-- Starts: a cluster's first minute, and every row that starts a node or a command.
+  etcd has no compilers, so it works once. Nodes with a CPU quota have no C2, so only their rows are warmed.
+- Starts: every row that starts a node or a command, and the median of six turns in a cluster's first minute.
 """
 
 import contextlib
@@ -121,9 +122,9 @@ class Race:
 
     def measure(self, row: Row) -> None:
         if self.needs_warm_up and not row.is_of_first_minute:
-            self.needs_warm_up = False
             for cluster in self.clusters:
                 self.warm_up(cluster)
+            self.needs_warm_up = False
         with contextlib.ExitStack() as whole:
             for cluster in self.clusters:
                 whole.enter_context(self.counting_elections(cluster, row.name))
@@ -171,7 +172,7 @@ class Race:
             [
                 markdown(titles, *(cells for _, cells in sorted(rows))),
                 "",
-                *(f"median of {len(it)} rows beside {other}: {statistics.median(it):.2f}" for other, it in overall),
+                *(f"median of {len(it)} ratios to {other}: {statistics.median(it):.2f}" for other, it in overall),
                 "",
             ]
         )

@@ -435,9 +435,10 @@ def quiet_watches(share: float, session: Session, system: System, title: str) ->
         session.record(full.cluster, f"{title}: puts", written.ok)
         session.record(full.cluster, f"{title}: p99 of puts, ms", written.p99_ms)
         compacted = [stream for _, stream in reports.of["compacted"]]
-        session.record(full.cluster, f"{title}: watches that waited beyond the history", len(compacted))
         lost = {stream for _, stream in reports.of[kind]}.intersection(compacted)
         for name, count, at_most in (
+            # At least half of the waiting watches must deliver.
+            ("watches that waited beyond the history", len(compacted), 2 * retrying),
             ("other watches that ended", len(reports.of["ended"]) + len(lost), 0),
             ("retrying streams", retrying, 0 if share < FULL else 6000),
             ("retrying streams fewer than 2,000", 0 if share < FULL else max(0, 2000 - retrying), 0),
