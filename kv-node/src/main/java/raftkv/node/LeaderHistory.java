@@ -12,6 +12,9 @@ import raftkv.raft.Notice;
 final class LeaderHistory {
   private static final int KEPT = 10;
 
+  /** If the same leader still leads after this time, what was noticed has caused no election. */
+  private static final long FALSE_ALARM_NANOS = 2_000_000_000L;
+
   private final NodeContext context;
   private final ArrayDeque<NodeStatus.LeaderChange> last = new ArrayDeque<>();
   private long changes;
@@ -54,7 +57,13 @@ final class LeaderHistory {
   /** Looks for a new leader. Called once a turn. */
   void check() {
     NodeId now = context.raft.leader();
-    if (now == null || (now.equals(leader) && context.raft.term() == term)) {
+    if (now == null) {
+      return;
+    }
+    if (now.equals(leader) && context.raft.term() == term) {
+      if (!cause.isEmpty() && context.now() - sinceNanos > FALSE_ALARM_NANOS) {
+        cause = "";
+      }
       return;
     }
     changes += now.equals(leader) ? 0 : 1;

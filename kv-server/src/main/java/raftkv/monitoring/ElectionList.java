@@ -24,8 +24,10 @@ final class ElectionList {
       page.open("li", "").open("div", "spread").open("span", "");
       page.add("b", "", "Node " + election.leader());
       page.text("won term " + TextFormat.count(election.term())).end();
-      page.add("span", "dim", ago + ", took " + Units.latency(election.lengthNanos() / 1e9)).end();
-      String cause = election.cause().isEmpty() ? "cause not observed" : election.cause();
+      boolean sawStart = !election.cause().isEmpty();
+      String took = sawStart ? ", took " + Units.latency(election.lengthNanos() / 1e9) : "";
+      page.add("span", "dim", ago + took).end();
+      String cause = sawStart ? election.cause() : "cause not observed";
       page.add("small", "", Units.capitalized(cause)).end();
     }
     page.end().end().end();

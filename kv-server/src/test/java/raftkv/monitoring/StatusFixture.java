@@ -41,6 +41,7 @@ final class StatusFixture {
   int spareVoters;
   String changeBlocker = "";
   List<NodeId> removed = List.of();
+  NodeStatus.LeaderStatus leaders = NodeStatus.LeaderStatus.NONE;
 
   private final List<MemberStatus> members = new ArrayList<>();
 
@@ -84,7 +85,7 @@ final class StatusFixture {
         service == null ? usualService() : service,
         fence,
         0,
-        NodeStatus.LeaderStatus.NONE,
+        leaders,
         0,
         0,
         List.copyOf(members),

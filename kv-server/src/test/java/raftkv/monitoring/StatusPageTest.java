@@ -18,6 +18,8 @@ import raftkv.monitoring.health.NodeReport;
 import raftkv.monitoring.health.Problem;
 import raftkv.node.contract.Condition;
 import raftkv.node.contract.MemberProgress;
+import raftkv.node.contract.NodeStatus.LeaderChange;
+import raftkv.node.contract.NodeStatus.LeaderStatus;
 import raftkv.ports.DurationHistogram;
 import raftkv.ports.Rosters;
 import raftkv.raft.NodeId;
@@ -164,6 +166,17 @@ class StatusPageTest {
             true);
     return new MemberHealth(
         new NodeId(id), "kv" + id + ":9001", VOTER, id == 2, CONNECTED, report, 7L);
+  }
+
+  @Test
+  void anElectionHasADurationOnlyIfItsStartWasSeen() {
+    node.with(VOTER, 1);
+    LeaderChange seen = new LeaderChange(new NodeId(1), 5, "a timeout", 0, 14_000_000);
+    LeaderChange unseen = new LeaderChange(new NodeId(2), 4, "", 0, 36_000_000_000L);
+    node.leaders = new LeaderStatus(2, List.of(seen, unseen));
+
+    assertThat(text(render(health(HealthState.HEALTHY, List.of(), up(1, 0)))))
+        .contains("ago, took 14 ms A timeout", "ago Cause not observed");
   }
 
   private String render(ClusterHealth health) {
