@@ -208,6 +208,9 @@ final class RestoreTool {
     if (wasArchived(source, request)) {
       new BackupStatusFile(request.directory(), call::note)
           .write(BackupStatus.restored(source.endIndex(), nowMillis));
+    } else if (source instanceof BackupSource) {
+      // The cluster then warns if the backup job is not pointed at it.
+      new BackupStatusFile(request.directory(), call::note).write(BackupStatus.backedUp(nowMillis));
     }
     source.report().forEach(call::note);
     reportSharedOptions(source, request, found);

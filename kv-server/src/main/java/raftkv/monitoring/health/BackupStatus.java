@@ -69,6 +69,11 @@ public record BackupStatus(
     return new BackupStatus(0, NONE.maxAge, new Archive(archiveIndex, nowMillis, 0));
   }
 
+  /** The status of a cluster that has one backup, from this time. */
+  public static BackupStatus backedUp(long millis) {
+    return new BackupStatus(millis, NONE.maxAge, NONE.archive);
+  }
+
   /** The age of the last backup; null if none is known. */
   public @Nullable Duration backupAge(long nowMillis) {
     return lastBackupMillis == 0 ? null : between(lastBackupMillis, nowMillis);

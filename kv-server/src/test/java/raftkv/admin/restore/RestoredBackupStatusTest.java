@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
+import raftkv.command.Surroundings;
 import raftkv.errors.ExitCode;
 import raftkv.monitoring.health.BackupStatus;
 import raftkv.monitoring.health.BackupStatusFile;
@@ -16,16 +17,19 @@ class RestoredBackupStatusTest extends ArchiveFixture {
   }
 
   @Test
-  void aNodeFromAnArchiveExpectsAnArchiverAndOneFromABackupDoesNot() throws IOException {
+  void aNodeFromAnArchiveExpectsAnArchiverAndOneFromABackupTheNextBackup() throws IOException {
     old.put("a", "1");
     Path base = old.archiveBase(archive);
     Path fromBackup = temporary.resolve("from-backup");
 
     restore().expect(ExitCode.CLEAN);
-    ToolRun.restore(base, fromBackup).expect(ExitCode.CLEAN);
+    Object[] command = {
+      "restore", base, "--id=1", "--members=1,2,3", "--cluster=new", "--data-dir", fromBackup
+    };
+    ToolRun.at(1_000, Surroundings.NONE.configuration(), command).expect(ExitCode.CLEAN);
 
     assertThat(statusIn(directory)).isEqualTo(BackupStatus.restored(old.index(), 0));
-    assertThat(statusIn(fromBackup)).isEqualTo(BackupStatus.NONE);
+    assertThat(statusIn(fromBackup)).isEqualTo(BackupStatus.backedUp(1_000));
   }
 
   @Test
