@@ -37,9 +37,9 @@ public final class EntryDescription {
     return new String(bytes.toByteArray(), StandardCharsets.UTF_8);
   }
 
-  /** Replaces control characters, which a terminal would act on. */
+  /** Replaces the characters that control a terminal, end a line or reorder the text. */
   public static String printable(String value) {
-    return value.replaceAll("\\p{Cc}", "?");
+    return value.replaceAll("[\\p{Cc}\\x{2028}-\\x{202e}\\x{2066}-\\x{2069}\\x{feff}]", "?");
   }
 
   static String command(KvCommand command) {
