@@ -488,6 +488,12 @@ class ChromiumTest extends SharedBrowser {
       case EXPIRED -> tab.awaitText("Nothing to revert", "no longer knows its outcome");
       default -> tab.awaitText("Nothing to revert", "It was not applied, and never will be");
     }
+    if (fate != Fate.APPLIED) {
+      String plan = tab.evaluate("location.href");
+      tab.click("Cancel");
+      tab.open(plan);
+      assertThat(mainText()).doesNotContain("Preview again");
+    }
     open("locks");
   }
 

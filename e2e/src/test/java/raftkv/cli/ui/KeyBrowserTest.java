@@ -265,6 +265,18 @@ class KeyBrowserTest extends SharedBrowser {
   }
 
   @Test
+  void goingToANamePrefersWhatIsLiveAndLinksToWhatIsDeleted() {
+    List.of("go/db/a", "go/db2/a", "go/web", "go/web/a").forEach(key -> client.put(key, "v"));
+    List.of("go/db/a", "go/web").forEach(client::delete);
+
+    assertThat(visitor.get("go?to=go/db").address).hasQuery("prefix=go/db/");
+    assertThat(visitor.get("go?to=go/db").text()).contains("deleted");
+    Shown live = visitor.get("go?to=go/web");
+    assertThat(live.rows()).containsExactly("web/");
+    assertThat(live.text()).contains("History of the deleted key go/web");
+  }
+
+  @Test
   void pagesCoverAFolderInBothDirections() {
     putAll(120, i -> "paging/%03d%s".formatted(i, i % 2 == 0 ? "" : "/x"));
     putAll(300, i -> "paging/049/" + i);

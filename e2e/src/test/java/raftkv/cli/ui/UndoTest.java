@@ -41,7 +41,7 @@ class UndoTest extends SharedBrowser {
             "Undo the write at index " + index,
             "1 to create, 1 to update, 1 to delete",
             "Skipping 1 key that changed again later one/again");
-    preview.press("Revert 3 keys").finished();
+    assertThat(preview.press("Revert 3 keys").finished().html).doesNotContain("notice good");
 
     assertThat(client.get("one/created").found()).isFalse();
     assertThat(value("one/updated")).isEqualTo(value("one/deleted")).isEqualTo("old");
@@ -53,7 +53,7 @@ class UndoTest extends SharedBrowser {
     client.put("steps", "1");
     long second = client.put("steps", "2").modIndex();
     long third = client.put("steps", "3").modIndex();
-    undo(third).press("Revert 1 key").finished();
+    assertThat(undo(third).press("Revert 1 key").finished().html).contains("notice good");
     assertThat(undo(third).text()).contains("Nothing to revert").doesNotContain("Skipping");
     Shown preview = undo(second);
     client.put("steps", "2");

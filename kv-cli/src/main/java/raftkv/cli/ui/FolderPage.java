@@ -66,6 +66,10 @@ final class FolderPage {
   private final ByteString from;
 
   private final ByteString before;
+
+  /** A deleted key or folder that the page links to; empty if none. */
+  private final String deleted;
+
   private @Nullable Place following;
   private long nameBytes;
 
@@ -75,11 +79,13 @@ final class FolderPage {
     place = Place.prefix(query.text("prefix"));
     from = ByteString.copyFrom(query.bytes("from"));
     before = ByteString.copyFrom(query.bytes("before"));
+    deleted = query.text("deleted");
   }
 
   /**
-   * Opens the history if the typed text names a deleted key or folder. Otherwise, opens a key if
-   * nothing else starts with the text, lists the prefix if something does, or searches for it.
+   * Opens the key or folder that the typed text names: a live one, or else the history of a deleted
+   * one. If other keys start with the text, it lists them all, and links to a deleted namesake. If
+   * it finds nothing, it searches for the text.
    */
   static Reply jump(Store store, Form query) throws InterruptedException {
     Place prefix = Place.prefix(query.escapedKey("to"));
@@ -89,12 +95,24 @@ final class FolderPage {
         scope != null
             && store.keys(scope.spans().get(0), 1, Order.ASCENDING).entries().stream()
                 .anyMatch(entry -> entry.key().equals(prefix.name()));
-    Place named = new Place(prefix.name(), !prefix.name().endsWith("/"));
-    boolean isAbsent = named.isKey() ? !isKey : count == 0;
-    if (isAbsent && !named.name().isEmpty() && HistoryPage.exists(store, named)) {
-      return Reply.redirect(named.link("history"));
+    Place folder = prefix.name().endsWith("/") ? prefix : Place.prefix(prefix.name() + "/");
+    boolean isFolder = store.mayRead(folder.span()) && store.scope(folder.span()).count() > 0;
+    Place key = new Place(prefix.name(), true);
+    Place deleted = null;
+    if (!isKey
+        && !key.name().isEmpty()
+        && !folder.equals(prefix)
+        && HistoryPage.exists(store, key)) {
+      deleted = key;
+    } else if (!isFolder && !key.name().isEmpty() && HistoryPage.exists(store, folder)) {
+      deleted = folder;
     }
-    Place found = isKey && count == 1 ? Place.key(prefix.name()) : prefix;
+    if (deleted != null && !isKey && !isFolder) {
+      return Reply.redirect(deleted.link("history"));
+    } else if (deleted != null) {
+      return Reply.redirect(prefix.link("", "deleted", deleted.name()));
+    }
+    Place found = isKey && count == 1 ? key : prefix;
     return Reply.redirect(count == 0 ? SearchPage.link(prefix.name()) : found.link());
   }
 
@@ -122,6 +140,7 @@ final class FolderPage {
       page.button("primary", "New key", place.link("edit"), "n");
     }
     page.endHeading();
+    linkToDeleted(page);
     if (rows.isEmpty()) {
       page.empty(
           scope.count() > 0
@@ -136,6 +155,14 @@ final class FolderPage {
     }
     addPaging(page, scope);
     return page.reply();
+  }
+
+  private void linkToDeleted(Page page) {
+    if (!deleted.isEmpty()) {
+      Place gone = new Place(deleted, !deleted.endsWith("/"));
+      String text = "History of the deleted " + (gone.isKey() ? "key " : "folder ") + gone.title();
+      page.html.open("p", "").add("a", "", text, "href", gone.link("history")).end();
+    }
   }
 
   private void list(List<Span> spans, Order order) {

@@ -383,8 +383,9 @@ final class Plan {
     }
     String done = (isDeletion() ? "Deleted " : "Reverted ") + Page.count(written, "key");
     if (revert == null || !revert.isUncertain()) {
+      boolean hasSkipped = changes.skipsPermanentKey() || (undo != null && undo.skipsAny());
       page.notice(
-          isComplete && !changes.skipsPermanentKey() ? Tone.GOOD : Tone.NEUTRAL,
+          isComplete && !hasSkipped ? Tone.GOOD : Tone.NEUTRAL,
           written == 0 ? "Nothing was changed" : done,
           isCancelled && !isComplete ? "It was stopped." : "");
     }
@@ -399,7 +400,9 @@ final class Plan {
     page.button("primary", place.isKey() ? "Show the key" : "Show the folder", place.link(), "");
     String name = Page.shown(place.name());
     // Another preview of an undo would not show the other keys that have changed.
-    if (!isComplete && (undo == null || revert == null || !revert.isComplete())) {
+    boolean canRepeat =
+        undo == null || (!undo.field().isEmpty() && (revert == null || !revert.isComplete()));
+    if (!isComplete && canRepeat) {
       String field = undo != null ? "undo" : target == 0 ? "delete" : "to";
       String goal = undo != null ? undo.field() : Long.toString(target);
       boolean isFull =

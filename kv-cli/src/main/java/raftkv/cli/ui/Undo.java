@@ -197,6 +197,10 @@ final class Undo {
     return () -> entries.hasNext() ? entries.next() : null;
   }
 
+  boolean skipsAny() {
+    return changedAgain > 0;
+  }
+
   void addSkipped(Page page) {
     if (!remark.isEmpty()) {
       page.notice(Tone.WARNING, "Skipping the last transaction", remark);
