@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -105,6 +107,28 @@ class RegistrationTest {
 
     assertThat(value()).isEqualTo("permanent");
     assertThat(leases()).isEmpty();
+  }
+
+  @Tag("long")
+  @Test
+  void onlyALastingTakeoverIsLogged() {
+    Logger log = Logger.getLogger(Registration.class.getName());
+    List<String> lines = new CopyOnWriteArrayList<>();
+    log.setFilter(line -> !lines.add(line.getMessage()));
+    Registration old = register(LONG);
+    registrant.await("Watch from", 1);
+    try (Registration _ = observer.register(KEY, "changed", LONG);
+        Registration _ = observer.register("other", "mine", LONG)) {
+      registrant.await("Watch from", 2);
+      old.close();
+      observer.put("other", "theirs");
+
+      eventually("a warning").until(() -> !lines.isEmpty());
+      assertThat(lines)
+          .containsExactly("cannot register 'other': another client has taken the key");
+    } finally {
+      log.setFilter(null);
+    }
   }
 
   @ParameterizedTest

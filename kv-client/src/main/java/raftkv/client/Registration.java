@@ -44,6 +44,9 @@ public final class Registration implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(Registration.class.getName());
   private static final long MIN_PAUSE_NANOS = 10_000_000L;
 
+  /** To change the value, a program registers again, and closes this one within this time. */
+  private static final long HANDOVER_NANOS = 1_000_000_000L;
+
   /** No lease is added while the key's own can be renewed, so the oldest ones hold no key. */
   private static final int MAX_LEASES = 8;
 
@@ -112,7 +115,8 @@ public final class Registration implements AutoCloseable {
     Lease newest = leases.peekLast();
     boolean isOwn = leases.stream().anyMatch(lease -> lease.id() == keyLeaseId);
     if (entry != null && !isOwn && started.isDone()) {
-      warn("another client has taken the key");
+      long taker = keyLeaseId;
+      var unused = engine.loop().schedule(() -> warnIfStillTaken(taker), HANDOVER_NANOS);
       watchAfter(page);
     } else if (newest == null || newest.hasEnded()) {
       CompletableFuture<Lease> next = isOwn ? resumeOrOpen() : Lease.open(engine, ttl);
@@ -194,6 +198,12 @@ public final class Registration implements AutoCloseable {
       checkAfterPause();
     }
     return null;
+  }
+
+  private void warnIfStillTaken(long taker) {
+    if (!isStopped && keyLeaseId == taker) {
+      warn("another client has taken the key");
+    }
   }
 
   private void warn(String problem) {
