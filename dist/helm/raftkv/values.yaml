@@ -55,7 +55,8 @@ backup:
   follow: false
   schedule: "0 3 * * *"
   keep: 7
-  # The volume needs space for one backup more than it keeps. It outlives the release.
+  # The volume needs space for one backup more than it keeps, and after a restore also for the old cluster's
+  # files, until you delete them. It outlives the release.
   size: 50Gi
   className: ""
   existingClaim: "" # used instead of a new volume
