@@ -39,6 +39,7 @@ final class CommandHelp {
           entry("backup", List.of("kv.snap")),
           entry("status", List.of("--wait cluster")),
           entry("top", List.of("--once")),
+          entry("clients", List.of("--watching app/color", "--lease 7587")),
           entry("usage", List.of("app/ --depth 2")),
           entry("member", List.of("add 4=kv4:9001")),
           entry("transfer", List.of("2")),

@@ -51,6 +51,7 @@ final class Commands {
           new Group("Monitoring")
               .with("status", "status.StatusCommand")
               .with("top", "status.TopCommand")
+              .with("clients", "status.ClientsCommand")
               .with("usage", "status.UsageCommand")
               .with("hash", "status.HashCommand")
               .with("diagnose", "status.DiagnoseCommand"),

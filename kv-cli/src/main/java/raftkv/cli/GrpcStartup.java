@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
+import raftkv.cli.common.options.Version;
 import raftkv.proto.kv.v1.GetResponse;
 import raftkv.proto.kv.v1.KvServiceGrpc;
 
@@ -54,6 +55,7 @@ final class GrpcStartup implements Runnable {
 
   @Override
   public void run() {
+    System.setProperty("raftkv.agent", "kv-cli/" + Version.number());
     configureNetty();
     disableLog();
     try {

@@ -13,6 +13,7 @@ import raftkv.cli.common.UsageError;
 import raftkv.cli.common.advice.FailureReporter;
 import raftkv.cli.common.cluster.Futures;
 import raftkv.cli.common.options.DurationText;
+import raftkv.cli.common.options.LeaseId;
 import raftkv.cli.common.options.RootCommand;
 import raftkv.cli.common.output.Json;
 import raftkv.cli.common.output.ResultPrinter;
@@ -99,9 +100,11 @@ final class LeaseCommand implements Subcommand {
     try {
       switch (action) {
         case GRANT -> print(printer, Futures.on(leases.grant(DurationText.parse(word))));
-        case KEEP_ALIVE -> keepAlive(shared, leases, id(word));
-        case INFO -> print(printer, id(word), Futures.on(leases.info(id(word))));
-        case REVOKE -> print(printer, id(word), Futures.on(leases.revoke(id(word))));
+        case KEEP_ALIVE -> keepAlive(shared, leases, LeaseId.parse(word));
+        case INFO ->
+            print(printer, LeaseId.parse(word), Futures.on(leases.info(LeaseId.parse(word))));
+        case REVOKE ->
+            print(printer, LeaseId.parse(word), Futures.on(leases.revoke(LeaseId.parse(word))));
         case LIST -> print(printer, Futures.on(leases.list()));
       }
       return ExitCode.DONE;
@@ -112,17 +115,6 @@ final class LeaseCommand implements Subcommand {
         return ExitCode.NOT_MET;
       }
       return new FailureReporter(shared).report(("lease " + action + " " + word).strip(), failure);
-    }
-  }
-
-  private static long id(String text) {
-    try {
-      return Long.parseLong(text);
-    } catch (NumberFormatException notANumber) {
-      throw new UsageError(
-          "invalid lease id '"
-              + text
-              + "': expected a decimal number; convert an id from etcdctl with 'printf %d 0xID'");
     }
   }
 

@@ -15,6 +15,8 @@ import raftkv.proto.etcd.RangeRequest;
 import raftkv.proto.kv.v1.AdjustableLimits;
 import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
+import raftkv.proto.kv.v1.ClientsRequest;
+import raftkv.proto.kv.v1.ClientsResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
@@ -185,6 +187,13 @@ public final class ClusterCalls {
   public CompletableFuture<TopResponse> top(int endpoint, TopRequest request, Duration timeout) {
     return once(
         engine.configured().get(endpoint), ClusterServiceGrpc.getTopMethod(), request, timeout);
+  }
+
+  /** The clients of one node, the watches of a key, or the last renewal of a lease. */
+  public CompletableFuture<ClientsResponse> clients(
+      int endpoint, ClientsRequest request, Duration timeout) {
+    return once(
+        engine.configured().get(endpoint), ClusterServiceGrpc.getClientsMethod(), request, timeout);
   }
 
   /** Triggers a snapshot on one node. Completes when the snapshot is durable. */

@@ -90,6 +90,7 @@ final class NodeChannel {
     }
     channel =
         (tls == null ? builder.usePlaintext() : builder.sslContext(tls.context()))
+            .userAgent(UserAgent.NAME)
             .directExecutor()
             .disableRetry()
             .eventLoopGroup(loop.group())

@@ -1,7 +1,9 @@
 package raftkv.ports;
 
 import java.net.SocketAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.ClientConnection;
 
 /**
  * Limits the number of connected clients, so that enough file descriptors are left for the node's
@@ -33,6 +35,16 @@ public interface ConnectionLimit {
 
   /** The number of connected clients. */
   int clients();
+
+  /** The connections of these clients. */
+  List<ClientConnection> listClients();
+
+  /** The connection between these addresses; null if it has closed. Thread-safe. */
+  @Nullable ClientConnection clientAt(
+      @Nullable SocketAddress local, @Nullable SocketAddress remote);
+
+  /** Sets what runs whenever a connection is refused or closed because of the limit. */
+  void onLimitReached(Runnable listener);
 
   /** The largest allowed number of clients; {@link Integer#MAX_VALUE} if there is no limit. */
   int maxClients();

@@ -139,6 +139,11 @@ public final class MemoryPlan {
     return heapBytes / 8;
   }
 
+  /** The tables of recent renewals and refusals. What they take counts as connections. */
+  public static long recentClients(long heapBytes) {
+    return heapBytes / 128;
+  }
+
   /** The number of long-lived calls. */
   public static int streams(long heapBytes) {
     return (int) (heapBytes / HEAP_BYTES_PER_STREAM);

@@ -18,6 +18,10 @@ public final class Allowance {
   private long parkedBytes;
   private long stalledAtNanos;
   private long wantedBytes;
+
+  /** When a stream of events last made progress, or began to hold unsent data. */
+  private long movedNanos;
+
   private @Nullable Runnable retry;
   private @Nullable Runnable onClose;
   private boolean carriesEvents;
@@ -66,6 +70,9 @@ public final class Allowance {
         return false;
       }
       charge(account, bytes);
+    }
+    if (carriesEvents && heldBytes == 0) {
+      movedNanos = budget.nowNanos();
     }
     heldBytes += bytes;
     return true;
@@ -129,6 +136,9 @@ public final class Allowance {
 
   /** Notes that the client has received part of what was sent. */
   public void progress() {
+    if (carriesEvents) {
+      movedNanos = budget.nowNanos();
+    }
     if (holdsPooledMemory()) {
       stalledAtNanos = budget.hold(this);
     }
@@ -159,6 +169,11 @@ public final class Allowance {
   /** The bytes reserved since the last release. */
   public long heldBytes() {
     return heldBytes;
+  }
+
+  /** For how long the client of a stream of events has not received what was sent. */
+  public long unreadNanos() {
+    return heldBytes == 0 || retained ? 0 : budget.nowNanos() - movedNanos;
   }
 
   /** Accounts for the heap of a request that has to wait. Fails if too many requests wait. */

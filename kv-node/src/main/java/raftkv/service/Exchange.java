@@ -60,13 +60,13 @@ final class Exchange<A> extends Measurement {
   void refuse(Refusal refusal) {
     boolean mayBeRetry = identity != null && !responder.tracksAttempts(identity);
     count(0, refusal);
-    responder.refuse(mayBeRetry ? refusal.ofAllAttempts() : refusal);
+    responder.refuse(mayBeRetry ? refusal.ofAllAttempts() : refusal, range());
   }
 
   /** Passes on a refusal by the state machine, which has seen the write's session. */
   void reject(Refusal refusal) {
     count(0, refusal);
-    responder.refuse(refusal);
+    responder.refuse(refusal, range());
   }
 
   void setIdentity(@Nullable RequestIdentity ofWrite) {

@@ -179,6 +179,10 @@ public final class OutboundBudget {
     return loop.nowNanos() + limits.stallNanos();
   }
 
+  long nowNanos() {
+    return loop.nowNanos();
+  }
+
   void released(Allowance holder) {
     holders.remove(holder);
     wakeSoon();

@@ -4,6 +4,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.ports.Worker;
 import raftkv.service.auth.Requester;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.RequestIdentity;
 
 /**
@@ -17,6 +18,11 @@ public interface Responder<A> extends Requester {
 
   /** The request was refused, or its outcome is unknown. */
   void refuse(Refusal refusal);
+
+  /** The same, with the keys of the request for the log. */
+  default void refuse(Refusal refusal, @Nullable KeyRange keys) {
+    refuse(refusal);
+  }
 
   /**
    * Ends the request with an error of its API, or with what the code that serves it has thrown.

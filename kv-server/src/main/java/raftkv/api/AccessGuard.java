@@ -141,7 +141,7 @@ final class AccessGuard implements GuardedMethods.Guard {
 
     private void refuse(StatusRuntimeException error) {
       if (call.isOpen()) {
-        call.abort(error);
+        shared.errors().log().abort(call, error);
       }
     }
 
@@ -151,7 +151,6 @@ final class AccessGuard implements GuardedMethods.Guard {
         sentence = rule.removalRefusal(caller, machine.membership());
       }
       if (sentence != null) {
-        shared.errors().logRefusal(call, sentence);
         return shared.errors().notPermitted(sentence);
       }
       Refusal denial = denial();

@@ -89,6 +89,7 @@ enum AccessRules {
           ClusterServiceGrpc.getForgetClientIdsMethod(),
           ClusterServiceGrpc.getDiagnoseMethod(),
           ClusterServiceGrpc.getTopMethod(),
+          ClusterServiceGrpc.getClientsMethod(),
           ClusterServiceGrpc.getReportBackupMethod(),
           MaintenanceGrpc.getDefragmentMethod(),
           MaintenanceGrpc.getMoveLeaderMethod(),

@@ -12,11 +12,13 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.apache.logging.log4j.LogManager;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.monitoring.health.HealthMonitor;
@@ -39,6 +41,7 @@ public final class ApiServer {
   private final Server server;
   private final EventLoop loop;
   private final HealthReporter health;
+  private final ClientSurvey.Sources clients;
   private final RefusalLog log;
   private final Services services;
   private final List<ApiFactory> factories;
@@ -90,11 +93,13 @@ public final class ApiServer {
       LockService locks,
       UserService users,
       OpenCalls open,
-      Shedding shedding) {}
+      Shedding shedding,
+      ClientSurvey.Sources clients) {}
 
   /** Counts for the limits that the handlers of both ports share. Owned by the loop. */
   public static final class OpenCalls {
     public int logStreams;
+    public int surveys;
 
     /** The renewals of all keep-alive streams, which together must not fill the node's inbox. */
     public int renewals;
@@ -110,7 +115,8 @@ public final class ApiServer {
       WatchRegistry watches,
       LockService locks,
       UserService users,
-      Authenticator authenticator) {}
+      Authenticator authenticator,
+      RecentClients recent) {}
 
   /**
    * One API of the node.
@@ -139,7 +145,11 @@ public final class ApiServer {
       Services services,
       List<ApiFactory> factories) {
     this.loop = node.loop();
-    this.log = new RefusalLog(node.loop());
+    this.clients =
+        new ClientSurvey.Sources(
+            loop, node.connections(), new CopyOnWriteArrayList<>(), services.recent());
+    this.log = new RefusalLog(clients, LogManager.getLogger(RefusalLog.class)::warn);
+    node.connections().onLimitReached(log::nameLargestClients);
     this.health = new HealthReporter(node.loop(), node.requests());
     this.shedding = new Shedding(node.loop()::nowNanos);
     this.services = services;
@@ -166,7 +176,8 @@ public final class ApiServer {
             services.locks(),
             services.users(),
             open,
-            shedding);
+            shedding,
+            clients);
     List<Api> created = factories.stream().map(factory -> factory.create(node, shared)).toList();
     Map<String, Function<Refusal, StatusRuntimeException>> wordings = wordingsOf(created);
     List<ServerServiceDefinition> all = new ArrayList<>(forMembers);
@@ -180,7 +191,9 @@ public final class ApiServer {
             connections,
             new AccessGuard(node, shared, wordings, services.authenticator(), () -> auditing),
             connections::keepBackup);
-    return new GuardedMethods(node, shared, guards, wordings, new OpenStreams(loop, wordings), all);
+    OpenStreams streams = new OpenStreams(loop, wordings);
+    clients.ports().add(streams);
+    return new GuardedMethods(node, shared, guards, wordings, streams, all);
   }
 
   /** How each service words a refusal, by its name. */
@@ -196,6 +209,10 @@ public final class ApiServer {
   /** The methods of all services, for HTTP/1.1. */
   public GuardedMethods methods() {
     return methods;
+  }
+
+  public RefusalLog refusals() {
+    return log;
   }
 
   /** Decides for both ports. */
@@ -218,6 +235,7 @@ public final class ApiServer {
     server.start();
     new WarmUp(self.get()).run();
     auditing = true;
+    log.start();
     loop.execute(services.data().activity()::start);
     health.start();
   }

@@ -16,6 +16,7 @@ import raftkv.ports.Worker;
 import raftkv.service.Allowance;
 import raftkv.service.Responder;
 import raftkv.service.auth.Credentials;
+import raftkv.state.model.KeyRange;
 import raftkv.state.model.RequestIdentity;
 
 /**
@@ -24,7 +25,7 @@ import raftkv.state.model.RequestIdentity;
  */
 public abstract class Call<T> implements Responder<T> {
   private final Errors errors;
-  private final Credentials credentials;
+  private final GuardedCall<?, ?> guarded;
   private Function<Refusal, StatusRuntimeException> refusals;
   private boolean tracksAttempts;
 
@@ -34,10 +35,12 @@ public abstract class Call<T> implements Responder<T> {
    * @param refusals translates a refusal
    */
   protected Call(
-      Errors errors, Function<Refusal, StatusRuntimeException> refusals, Credentials credentials) {
+      Errors errors,
+      Function<Refusal, StatusRuntimeException> refusals,
+      GuardedCall<?, ?> guarded) {
     this.errors = errors;
     this.refusals = refusals;
-    this.credentials = credentials;
+    this.guarded = guarded;
   }
 
   /**
@@ -95,6 +98,15 @@ public abstract class Call<T> implements Responder<T> {
     }
   }
 
+  /** Responds if there is memory for the response now, and refuses otherwise. */
+  public final void succeedAtOnce(T response) {
+    if (allowance().tryOverdraw(sizeOf(response))) {
+      succeed(response);
+    } else {
+      refuse(Refusal.overloaded("memory for responses"));
+    }
+  }
+
   /** Returns a callback that responds with the result of a request, or with its refusal. */
   public final <R> Consumer<Outcome<R>> responding(Function<R, T> response) {
     return outcome ->
@@ -110,6 +122,12 @@ public abstract class Call<T> implements Responder<T> {
 
   @Override
   public final void refuse(Refusal refusal) {
+    refuse(refusal, null);
+  }
+
+  @Override
+  public final void refuse(Refusal refusal, @Nullable KeyRange keys) {
+    errors.log().refused(guarded, refusal, keys, requestBytes());
     sendRefusal(refusal, refusals);
   }
 
@@ -124,13 +142,20 @@ public abstract class Call<T> implements Responder<T> {
     if (failure instanceof ContinuationException continuation) {
       run(continuation.next);
     } else {
-      sendError(errors.ofFailure(failure));
+      StatusRuntimeException error = errors.ofFailure(failure);
+      errors.log().refused(guarded, error, requestBytes());
+      sendError(error);
     }
   }
 
   @Override
   public final Credentials credentials() {
-    return credentials;
+    return guarded.credentials();
+  }
+
+  /** The call or pipeline that carries this request. */
+  public final GuardedCall<?, ?> guarded() {
+    return guarded;
   }
 
   @Override
@@ -156,7 +181,6 @@ public abstract class Call<T> implements Responder<T> {
   }
 
   private static final class Unary<T> extends Call<T> {
-    private final GuardedCall<?, ?> guarded;
     private final int requestBytes;
     private final StreamObserver<T> observer;
     private final ToLongFunction<T> size;
@@ -170,8 +194,7 @@ public abstract class Call<T> implements Responder<T> {
         int requestBytes,
         StreamObserver<T> observer,
         ToLongFunction<T> size) {
-      super(errors, refusals, guarded.credentials());
-      this.guarded = guarded;
+      super(errors, refusals, guarded);
       this.requestBytes = requestBytes;
       this.observer = observer;
       this.size = size;
@@ -179,14 +202,14 @@ public abstract class Call<T> implements Responder<T> {
 
     @Override
     public long queuedNanos() {
-      return guarded.queuedNanos();
+      return guarded().queuedNanos();
     }
 
     /** Decided at the first read or write, so a status call cannot prolong the shedding. */
     @Override
     public boolean admit() {
       if (isAdmitted == null) {
-        isAdmitted = guarded.admitRequest();
+        isAdmitted = guarded().admitRequest();
       }
       return isAdmitted;
     }
@@ -203,13 +226,14 @@ public abstract class Call<T> implements Responder<T> {
     @Override
     public void succeedOn(Worker worker, T response, Runnable done) {
       responded = true;
-      guarded.sendOn(
-          worker,
-          () -> observer.onNext(response),
-          () -> {
-            observer.onCompleted();
-            done.run();
-          });
+      guarded()
+          .sendOn(
+              worker,
+              () -> observer.onNext(response),
+              () -> {
+                observer.onCompleted();
+                done.run();
+              });
     }
 
     @Override
@@ -222,7 +246,7 @@ public abstract class Call<T> implements Responder<T> {
 
     @Override
     public boolean isAbandoned() {
-      return guarded.isAbandoned();
+      return guarded().isAbandoned();
     }
 
     @Override
@@ -237,7 +261,7 @@ public abstract class Call<T> implements Responder<T> {
 
     @Override
     public Allowance allowance() {
-      return guarded.allowance();
+      return guarded().allowance();
     }
   }
 }

@@ -73,15 +73,20 @@ final class ConnectionGuard implements GuardedMethods.Guard {
     }
     MethodDescriptor<?, ?> method = call.getMethodDescriptor();
     CallKind kind = kindOf(method);
-    Runnable reject = () -> call.abort(errors.overloaded("memory for incoming requests", method));
+    Runnable reject = () -> refuseOverloaded(call, "memory for incoming requests");
     Excess excess = limit.admit(kind, method.getType().clientSendsOneMessage() ? reject : null);
     if (excess != null && kind == CallKind.SHORT) {
-      call.abort(errors.overloaded(excess.limit(), method));
+      refuseOverloaded(call, excess.limit());
     } else if (excess != null) {
-      errors.logRefusal(call, "too many streams: " + excess.limit());
-      call.abort(Errors.tooManyStreams(excess.limit(), isEtcdWatch(call) && !excess.isOwn()));
+      boolean shouldResume = isEtcdWatch(call) && !excess.isOwn();
+      errors.log().abort(call, Errors.tooManyStreams(excess.limit(), shouldResume));
+      errors.log().nameLargestClients();
     }
     return excess == null;
+  }
+
+  private void refuseOverloaded(GuardedCall<?, ?> call, String limit) {
+    errors.log().abort(call, errors.overloaded(limit, call.getMethodDescriptor()));
   }
 
   private static boolean isEtcdWatch(GuardedCall<?, ?> call) {
@@ -125,10 +130,8 @@ final class ConnectionGuard implements GuardedMethods.Guard {
   }
 
   private void refuseConnection(GuardedCall<?, ?> call) {
-    call.abort(
-        errors.overloaded(
-            "connections: this node serves " + limit.maxClients() + " clients at a time",
-            call.getMethodDescriptor()));
+    refuseOverloaded(
+        call, "connections: this node serves " + limit.maxClients() + " clients at a time");
     limit.close(
         Objects.requireNonNull(local(call.getAttributes())),
         Objects.requireNonNull(remote(call.getAttributes())));

@@ -2,6 +2,7 @@ package raftkv.api;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.Duration;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.BadRequest;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
@@ -109,6 +110,18 @@ public final class ErrorStatus {
       status.addDetails(Any.pack(badRequest));
     }
     return StatusProto.toStatusRuntimeException(status.build(), trailers);
+  }
+
+  /** The reason that an error was built with, or else its code. */
+  static String reasonOf(StatusRuntimeException error) {
+    Status status = StatusProto.fromStatusAndTrailers(error.getStatus(), error.getTrailers());
+    try {
+      return status.getDetailsCount() == 0
+          ? error.getStatus().getCode().name()
+          : ErrorInfo.parseFrom(status.getDetails(0).getValue()).getReason();
+    } catch (InvalidProtocolBufferException impossible) {
+      throw new IllegalStateException(impossible);
+    }
   }
 
   private static String cut(String text, int max) {

@@ -1,6 +1,5 @@
 package raftkv.api;
 
-import io.grpc.Grpc;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.Status.Code;
@@ -123,10 +122,9 @@ public final class Errors {
         .build();
   }
 
-  /** Logs a refusal that the client's library may hide from its user, by retrying. */
-  public void logRefusal(GuardedCall<?, ?> call, String why) {
-    Object remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-    log.refused(call.getMethodDescriptor().getFullMethodName() + " of " + remote, why);
+  /** Where the errors that a client gets are recorded. */
+  public RefusalLog log() {
+    return log;
   }
 
   /** The error of a call that this caller may not make. */

@@ -10,6 +10,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.util.Collection;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -20,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
 import raftkv.identity.Client;
+import raftkv.identity.ClientConnection;
 import raftkv.net.inbound.AbortableCall;
 import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.ports.EventLoop;
@@ -30,6 +33,8 @@ import raftkv.raft.Check;
 import raftkv.service.Allowance;
 import raftkv.service.OutboundBudget;
 import raftkv.service.auth.Credentials;
+import raftkv.service.watch.ClientWatch;
+import raftkv.service.watch.Subscription;
 
 /**
  * One incoming call, as all guards and its handler share it. It has the caller's credentials and
@@ -53,7 +58,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
    *     taken its addresses, by the time the loop sees a call; else null
    */
   record Connection(
-      Client client,
+      ClientConnection seen,
       @Nullable CallerIdentity caller,
       OutboundBudget.Share calls,
       OutboundBudget.Share streams) {}
@@ -74,6 +79,8 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private final boolean streaming;
   private final Context context = Context.current().withValue(CURRENT, this);
   private Credentials credentials = Credentials.NONE;
+  private String agent = "";
+  private @Nullable Subscription subscription;
   private @Nullable Gate gate;
   private @Nullable Allowance allowance;
   private Runnable onEnd = () -> {};
@@ -113,7 +120,44 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   }
 
   Client client() {
-    return connection().client();
+    return seen().client;
+  }
+
+  ClientConnection seen() {
+    return connection().seen();
+  }
+
+  /** Notes the user agent, for this call and its connection. */
+  void setAgent(@Nullable String header) {
+    ClientConnection seen = seen();
+    agent = ClientName.agent(header == null ? "" : header, seen.agent);
+    seen.agent = agent;
+  }
+
+  /** The caller's name. Until its token is verified, it is its connection's last user. */
+  ClientName name() {
+    noteUser();
+    return new ClientName(seen().user, client().host(), agent);
+  }
+
+  private void noteUser() {
+    String user = credentials.subject().user();
+    if (!user.isEmpty()) {
+      seen().user = user;
+    }
+  }
+
+  /** Lets operators see the watches of this call. */
+  public void carry(Subscription watches) {
+    subscription = watches;
+  }
+
+  Collection<ClientWatch> watches() {
+    return subscription == null ? List.of() : subscription.watches();
+  }
+
+  boolean isLockWait() {
+    return !streaming && ConnectionGuard.kindOf(method) == CallKind.WAITING;
   }
 
   /** Who has opened the call's connection. */
@@ -155,6 +199,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
 
   /** Called before the handler gets a request. */
   void onRequest() {
+    seen().lastRequestNanos = loop.nowNanos();
     CallMetrics metrics = CallMetrics.of(context);
     queuedNanos = control == null ? 0 : control.takeQueuedNanos();
     if (metrics != null) {
@@ -391,6 +436,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   /** The transport is done with the call. */
   void end() {
     ended = true;
+    noteUser();
     onEnd.run();
     closeAllowanceIfEnded();
   }

@@ -12,7 +12,6 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerTransportFilter;
 import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
-import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -23,7 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
 import raftkv.identity.CallerIdentity;
-import raftkv.identity.Client;
+import raftkv.identity.ClientConnection;
 import raftkv.net.inbound.AbortableCall;
 import raftkv.net.inbound.Relay;
 import raftkv.proto.etcd.KVGrpc;
@@ -43,6 +42,9 @@ public final class GuardedMethods extends HandlerRegistry {
 
   /** Marks the calls that do not come from gRPC's transport. */
   static final Attributes.Key<Boolean> HTTP1 = Attributes.Key.create("raftkv.http1");
+
+  private static final Metadata.Key<String> USER_AGENT =
+      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final MethodDescriptor.Marshaller<InputStream> UNREAD =
       new MethodDescriptor.Marshaller<>() {
@@ -190,15 +192,12 @@ public final class GuardedMethods extends HandlerRegistry {
 
   /** Also called on I/O threads. A new share is an empty object, which only the loop uses. */
   private Attributes connected(Attributes transport, @Nullable CallerIdentity caller) {
-    Client client = clientAt(transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
-    var connection = new GuardedCall.Connection(client, caller, budget.connect(), budget.connect());
+    SocketAddress remote = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+    ClientConnection open =
+        node.connections().clientAt(transport.get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR), remote);
+    ClientConnection seen = open == null ? new ClientConnection(remote, 0) : open;
+    var connection = new GuardedCall.Connection(seen, caller, budget.connect(), budget.connect());
     return transport.toBuilder().set(GuardedCall.CONNECTION, connection).build();
-  }
-
-  private static Client clientAt(@Nullable SocketAddress remote) {
-    return remote instanceof InetSocketAddress inet && inet.getAddress() != null
-        ? new Client(inet.getAddress().getHostAddress(), inet.getPort())
-        : new Client(String.valueOf(remote), 0);
   }
 
   private <Q, A> ServerMethodDefinition<?, A> guarded(ServerMethodDefinition<Q, A> method) {
@@ -218,6 +217,7 @@ public final class GuardedMethods extends HandlerRegistry {
                   node.connections().startingStream(),
                   node.loop(),
                   shedding);
+          call.setAgent(headers.get(USER_AGENT));
           for (Guard guard : guards) {
             if (!guard.admits(call, headers)) {
               return AbortableCall.ignoring();

@@ -153,6 +153,7 @@ final class MessageGuard {
     private void refuseUnparsed(Refusal refusal) {
       String service = call.getMethodDescriptor().getServiceName();
       if (call.isOpen()) {
+        errors.log().refused(call, refusal, null, 0);
         call.abort(
             KvServiceGrpc.SERVICE_NAME.equals(service)
                 ? errors.ofUnparsed(refusal)
@@ -161,8 +162,7 @@ final class MessageGuard {
     }
 
     private void refuse(Status fault) {
-      errors.logRefusal(call, String.valueOf(fault.getDescription()));
-      call.abort(errors.unreadable(fault, passedOn));
+      errors.log().abort(call, errors.unreadable(fault, passedOn));
     }
 
     @Override

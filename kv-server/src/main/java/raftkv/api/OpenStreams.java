@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import raftkv.errors.Refusal;
 import raftkv.ports.ConnectionLimit.CallKind;
 import raftkv.ports.EventLoop;
@@ -45,6 +46,10 @@ final class OpenStreams {
     open.add(call);
     call.onEnd(() -> open.remove(call));
     return true;
+  }
+
+  Stream<GuardedCall<?, ?>> calls() {
+    return open.stream();
   }
 
   private static boolean isEndless(MethodDescriptor<?, ?> method) {

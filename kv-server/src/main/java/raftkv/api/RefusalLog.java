@@ -1,58 +1,182 @@
 package raftkv.api;
 
-import org.apache.logging.log4j.LogManager;
-import org.apache.logging.log4j.Logger;
+import static java.util.Map.entry;
+
+import io.grpc.StatusRuntimeException;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+import raftkv.errors.Refusal;
 import raftkv.ports.EventLoop;
+import raftkv.proto.kv.v1.ClientRow;
+import raftkv.service.activity.LogFields;
+import raftkv.state.model.KeyRange;
 
 /**
- * Logs calls that were refused or failed, at most one line a second. A faulty client can send
- * thousands of calls a second, and they must not flood the log. Owned by the loop.
+ * Counts every refusal for its client, and logs those that someone must act on. A faulty client can
+ * send thousands of requests a second, so each reason gets at most one line per interval, with a
+ * count and one of the requests. Owned by the loop.
  */
-final class RefusalLog {
-  private static final Logger LOG = LogManager.getLogger(RefusalLog.class);
-  private static final long INTERVAL_NANOS = 1_000_000_000L;
+public final class RefusalLog {
+  static final long INTERVAL_NANOS = 5_000_000_000L;
+
+  /** The reasons that are logged, with advice if their messages have none. */
+  private static final Map<String, String> LOGGED =
+      Map.ofEntries(
+          entry("KEY_TOO_LARGE", raisedBy("--key-size")),
+          entry("VALUE_TOO_LARGE", raisedBy("--value-size")),
+          entry("TOO_MANY_OPERATIONS", raisedBy("--txn-ops")),
+          entry("TOO_MANY_OPS", raisedBy("--txn-ops")),
+          entry("TOO_MANY_KEYS", raisedBy("--delete-keys") + " on the keys of a write"),
+          entry("LEASE_FULL", raisedBy("--lease-keys")),
+          entry("REQUEST_TOO_LARGE", ""),
+          entry("MESSAGE_TOO_LARGE", ""),
+          entry("ANSWER_TOO_LARGE", ""),
+          entry("RESPONSE_TOO_LARGE", ""),
+          entry("TOO_MANY_LEASES", ""),
+          entry("TOO_MANY_STREAMS", ""),
+          entry("STORE_FULL", ""),
+          entry("DISK_FULL", ""),
+          entry("OVERLOADED", ""),
+          entry("NOT_PERMITTED", ""),
+          entry("MALFORMED_MESSAGE", ""));
+
+  /** The refusals of one kind since its last line. */
+  private static final class Unlogged {
+    long count;
+    String first = "";
+    @Nullable RuntimeException fault;
+  }
 
   private final EventLoop loop;
+  private final ClientSurvey.Sources clients;
+  private final BiConsumer<String, @Nullable Throwable> log;
 
-  /** Refusals since the last line. */
-  private long unlogged;
+  /** Has only the kinds that were logged in the last interval. */
+  private final Map<String, Unlogged> kinds = new HashMap<>();
 
-  private long lastNanos;
-  private boolean logged;
+  private final AtomicBoolean hasNamedLargest = new AtomicBoolean();
+  private volatile boolean isStarted;
 
-  RefusalLog(EventLoop loop) {
-    this.loop = loop;
+  RefusalLog(ClientSurvey.Sources clients, BiConsumer<String, @Nullable Throwable> log) {
+    this.loop = clients.loop();
+    this.clients = clients;
+    this.log = log;
   }
 
-  /** Logs the refusal, or counts it for the next line. */
-  void refused(String what, String why) {
-    if (isDue()) {
-      LOG.warn("refused {}: {}{}", what, why, others());
+  private static String raisedBy(String option) {
+    return "; kv-cli limits " + option + " raises the limit";
+  }
+
+  /** Ends the warm-up, whose refusals do not count. */
+  void start() {
+    isStarted = true;
+  }
+
+  /** Records the refusal of a request with these keys and this size. */
+  public void refused(GuardedCall<?, ?> call, Refusal why, @Nullable KeyRange keys, long bytes) {
+    // The client only learns where the leader is.
+    if (why.reason() != Refusal.Reason.NOT_LEADER) {
+      record(call, why.reason().name(), why.sentence(), keys, bytes);
     }
   }
 
-  /** Logs why a call cannot be answered, or counts it for the next line. */
+  /** Records an error of the API, for a request of this size; 0 if that is unknown. */
+  public void refused(GuardedCall<?, ?> call, StatusRuntimeException error, long bytes) {
+    String message = String.valueOf(error.getStatus().getDescription());
+    record(call, ErrorStatus.reasonOf(error), message, null, bytes);
+  }
+
+  /** Ends a call with an error, and records it. */
+  void abort(GuardedCall<?, ?> call, StatusRuntimeException error) {
+    refused(call, error, 0);
+    call.abort(error);
+  }
+
+  private void record(
+      GuardedCall<?, ?> call, String reason, String message, @Nullable KeyRange keys, long bytes) {
+    if (!isStarted) {
+      return;
+    }
+    ClientName client = call.name();
+    call.seen().tally.countRefusal(reason, loop.nowNanos());
+    clients.recent().refused(client, reason);
+    String advice = LOGGED.get(reason);
+    if (advice != null) {
+      Supplier<String> text =
+          () ->
+              (reason + ": " + message + advice + ";")
+                  + (" method=" + call.getMethodDescriptor().getFullMethodName())
+                  + (client.logged(call.client()) + " request_bytes=" + bytes)
+                  + LogFields.keys(keys);
+      // OVERLOADED stands for many limits, which its messages tell apart.
+      count(reason.equals("OVERLOADED") ? message : reason, text, null);
+    }
+  }
+
+  /** Logs a fault of this program that has ended a call. */
   void fault(RuntimeException fault) {
-    if (isDue()) {
-      LOG.warn("internal error while handling a call{}", others(), fault);
-    }
+    count("INTERNAL", () -> "INTERNAL: internal error while handling a call", fault);
   }
 
-  private boolean isDue() {
+  private void count(String kind, Supplier<String> text, @Nullable RuntimeException fault) {
     loop.checkThread();
-    long now = loop.nowNanos();
-    if (logged && now - lastNanos < INTERVAL_NANOS) {
-      unlogged++;
-      return false;
+    boolean isDue = !kinds.containsKey(kind);
+    Unlogged unlogged = kinds.computeIfAbsent(kind, _ -> new Unlogged());
+    if (unlogged.count++ == 0) {
+      unlogged.first = text.get();
+      unlogged.fault = fault;
     }
-    logged = true;
-    lastNanos = now;
-    return true;
+    if (isDue) {
+      flush(kind, unlogged);
+    }
   }
 
-  private String others() {
-    String others = unlogged == 0 ? "" : " (and " + unlogged + " similar messages suppressed)";
-    unlogged = 0;
-    return others;
+  private void flush(String kind, Unlogged unlogged) {
+    if (unlogged.count == 0) {
+      kinds.remove(kind);
+      return;
+    }
+    String requests = unlogged.count == 1 ? "a request" : unlogged.count + " requests";
+    log.accept("refused " + requests + ": " + unlogged.first, unlogged.fault);
+    unlogged.count = 0;
+    loop.schedule(() -> flush(kind, unlogged), INTERVAL_NANOS);
+  }
+
+  /**
+   * Follows a refusal at a limit on watches, streams or connections with a line that names the
+   * clients that hold most, since the refused one is rarely the cause. For any thread.
+   */
+  public void nameLargestClients() {
+    if (!hasNamedLargest.getAndSet(true)) {
+      loop.execute(() -> new ClientSurvey(clients).sum(false, this::logLargest));
+    }
+  }
+
+  private void logLargest(Collection<ClientRow.Builder> rows) {
+    log.accept(
+        "the largest clients"
+            + largest(rows, "watches", ClientRow.Builder::getWatches)
+            + largest(rows, "streams", ClientRow.Builder::getStreams)
+            + largest(rows, "connections", ClientRow.Builder::getConnections),
+        null);
+    loop.schedule(() -> hasNamedLargest.set(false), 2 * INTERVAL_NANOS);
+  }
+
+  private static String largest(
+      Collection<ClientRow.Builder> rows, String what, ToIntFunction<ClientRow.Builder> count) {
+    ClientRow.Builder row = rows.stream().max(Comparator.comparingInt(count)).orElse(null);
+    if (row == null || count.applyAsInt(row) == 0) {
+      return "";
+    }
+    ClientName name = new ClientName(row.getUser(), row.getHost(), row.getAgent());
+    return ("; " + count.applyAsInt(row) + " of " + rows.stream().mapToInt(count).sum())
+        + (" " + what + ":" + name.logged(row.getHost()));
   }
 }

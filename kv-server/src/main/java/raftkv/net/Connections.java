@@ -9,6 +9,7 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslHandler;
 import io.grpc.netty.shaded.io.netty.util.AttributeKey;
 import io.grpc.netty.shaded.io.netty.util.concurrent.EventExecutor;
+import io.grpc.netty.shaded.io.netty.util.concurrent.Ticker;
 import java.net.SocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.ArrayDeque;
@@ -23,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 import raftkv.identity.CallerIdentity;
+import raftkv.identity.ClientConnection;
 import raftkv.net.inbound.ClientLane;
 import raftkv.net.inbound.Dismissal;
 import raftkv.net.inbound.InboundControl;
@@ -58,6 +60,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private static final long TRIAL_MILLIS = 1_000;
 
   private static final int MAX_DEPARTED = 1_024;
+  private static final String REFUSED = "refused a connection";
 
   /** Marks the listener of the client port. */
   static final AttributeKey<Boolean> CLIENT_PORT = AttributeKey.valueOf("raftkv.client-port");
@@ -75,6 +78,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private int clients;
   private long accepts;
   private @Nullable Runnable whenClientsLeft;
+  private volatile Runnable onLimitReached = () -> {};
 
   /** Written on any thread. */
   private volatile int maxClients = Integer.MAX_VALUE;
@@ -104,6 +108,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   private static final class Connection {
     final Channel channel;
     final boolean isOnClientPort;
+    final ClientConnection seen;
 
     /** The higher it is, the sooner the connection is sent away. */
     long rank;
@@ -114,7 +119,9 @@ final class Connections extends ChannelInboundHandlerAdapter
     private volatile @Nullable CallerIdentity caller;
     private volatile @Nullable X509Certificate certificate;
 
-    Connection(Channel channel, boolean isOnClientPort, long rank) {
+    Connection(Channel channel, boolean isOnClientPort, long rank, Ticker clock) {
+      this.seen =
+          new ClientConnection(channel.remoteAddress(), clock.initialNanoTime() + clock.nanoTime());
       this.rank = rank;
       this.channel = channel;
       this.isOnClientPort = isOnClientPort;
@@ -178,7 +185,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   /** Sends the newest clients away, so that this number remain. */
   void dismissBeyond(int kept) {
     if (clients > kept) {
-      warnings.warn("closed the newest connections", limitReached());
+      warn("closed the newest connections");
       open.values().stream()
           .filter(each -> each.role == Role.CLIENT)
           .sorted(Comparator.comparingLong(each -> each.rank))
@@ -190,8 +197,9 @@ final class Connections extends ChannelInboundHandlerAdapter
   @Override
   public void channelRead(ChannelHandlerContext context, Object accepted) {
     Channel channel = (Channel) accepted;
+    boolean isOnClientPort = context.channel().hasAttr(CLIENT_PORT);
     Connection connection =
-        new Connection(channel, context.channel().hasAttr(CLIENT_PORT), ++accepts);
+        new Connection(channel, isOnClientPort, ++accepts, context.executor().ticker());
     if (tls != null) {
       tls.secure(channel, connection.isOnClientPort);
     }
@@ -220,17 +228,16 @@ final class Connections extends ChannelInboundHandlerAdapter
   private void endTrial(Connection connection) {
     if (connection.role == Role.ON_TRIAL && !becomesClient(connection)) {
       trials.remove(connection);
-      warn();
+      warn(REFUSED);
       Dismissal.cutOff(connection.channel);
     }
   }
 
-  private void warn() {
-    warnings.warn("refused a connection", limitReached());
-  }
-
-  private String limitReached() {
-    return clients + " clients are connected, and the limit is " + maxClients + ": " + advice;
+  private void warn(String subject) {
+    warnings.warn(
+        subject,
+        clients + " clients are connected, and the limit is " + maxClients + ": " + advice);
+    onLimitReached.run();
   }
 
   private boolean becomesClient(Connection connection) {
@@ -336,6 +343,23 @@ final class Connections extends ChannelInboundHandlerAdapter
   }
 
   @Override
+  public List<ClientConnection> listClients() {
+    return open.values().stream().filter(each -> !each.isMember()).map(each -> each.seen).toList();
+  }
+
+  @Override
+  public @Nullable ClientConnection clientAt(
+      @Nullable SocketAddress local, @Nullable SocketAddress remote) {
+    Connection connection = find(local, remote);
+    return connection == null ? null : connection.seen;
+  }
+
+  @Override
+  public void onLimitReached(Runnable listener) {
+    onLimitReached = listener;
+  }
+
+  @Override
   public int maxClients() {
     return maxClients;
   }
@@ -366,7 +390,7 @@ final class Connections extends ChannelInboundHandlerAdapter
   public void close(SocketAddress local, SocketAddress remote) {
     Connection connection = find(local, remote);
     if (connection != null) {
-      warn();
+      warn(REFUSED);
       // Says goodbye first. If the client does not react, the connection is closed when its trial
       // ends.
       var _ = connection.channel.close();

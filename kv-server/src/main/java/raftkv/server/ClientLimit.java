@@ -4,6 +4,7 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
+import raftkv.api.RecentClients;
 import raftkv.monitoring.health.HealthRules;
 import raftkv.monitoring.health.LocalFacts;
 import raftkv.net.NettyLoop;
@@ -54,6 +55,7 @@ final class ClientLimit {
   private final NettyLoop netty;
   private final KvStateMachine machine;
   private final LocalFacts facts;
+  private final RecentClients recentClients;
   private final long heapBytes;
   private final int bytesPerClient;
 
@@ -68,6 +70,7 @@ final class ClientLimit {
   private ClientLimit(NodeHost host, Startup startup, int shared) {
     this.netty = host.netty;
     this.machine = host.machine;
+    this.recentClients = host.recentClients;
     this.facts = startup.monitoring().health.local();
     this.heapBytes = startup.dependencies().heapBytes();
     this.bytesPerClient = CONNECTION_BYTES + (netty.certificate() == null ? 0 : TLS_BYTES);
@@ -90,7 +93,7 @@ final class ClientLimit {
     return limit;
   }
 
-  /** The heap that the connections took at the last check. Called on the loop. */
+  /** The heap that the connections and their tables took at the last check. Called on the loop. */
   long usedBytes() {
     return usedBytes;
   }
@@ -105,7 +108,9 @@ final class ClientLimit {
     update();
     netty.dismissClientsBeyond((int) Math.min(Integer.MAX_VALUE, mostClients() + 8));
     usedBytes =
-        (long) bytesPerClient * netty.connections().clients() + netty.inbound().headerTableBytes();
+        (long) bytesPerClient * netty.connections().clients()
+            + netty.inbound().headerTableBytes()
+            + recentClients.heapBytes();
     limitStreams();
     loop.schedule(() -> follow(loop), INTERVAL_NANOS);
   }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import raftkv.api.Diagnostics;
 import raftkv.server.runtime.RequestThreads;
 import raftkv.server.runtime.ThreadStacks;
-import raftkv.service.activity.Activity;
+import raftkv.service.activity.LogFields;
 
 /** What {@code kv-cli diagnose} gets from a node. No key, value or secret is in it. */
 final class DiagnosticTexts implements Diagnostics {
@@ -49,7 +49,7 @@ final class DiagnosticTexts implements Diagnostics {
     texts.put("configuration.txt", configuration());
     texts.put("threads.txt", ThreadStacks.text());
     texts.put("metrics.txt", metrics.get());
-    texts.put("node.log", Activity.withoutKeys(AuditFile.withoutEvents(log())));
+    texts.put("node.log", LogFields.withoutKeys(AuditFile.withoutEvents(log())));
     return texts;
   }
 

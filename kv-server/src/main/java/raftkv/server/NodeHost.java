@@ -19,6 +19,7 @@ import raftkv.api.CallMetrics;
 import raftkv.api.ClientPort;
 import raftkv.api.Endpoints;
 import raftkv.api.GuardedMethods;
+import raftkv.api.RecentClients;
 import raftkv.api.etcd.EtcdServices;
 import raftkv.api.json.Gateway;
 import raftkv.api.kv.KvServices;
@@ -35,6 +36,7 @@ import raftkv.net.inbound.Relay;
 import raftkv.node.contract.Requests;
 import raftkv.peers.GrpcTransport;
 import raftkv.ports.EventLoop;
+import raftkv.ports.MemoryPlan;
 import raftkv.ports.StreamHeap;
 import raftkv.ports.TokenExpiries;
 import raftkv.ports.Transport;
@@ -71,6 +73,7 @@ final class NodeHost implements Platform.Host {
   final ExecutorEventLoop loop;
   final GrpcTransport transport;
   final KvStateMachine machine;
+  final RecentClients recentClients;
   private final Startup startup;
   private final ServerConfig config;
   private final ThreadWorker authWorker;
@@ -100,6 +103,8 @@ final class NodeHost implements Platform.Host {
         new NettyLoop(
             "kv-" + config.self() + "-loop", NodeSettings.security(config), dependencies.memory());
     this.loop = new ExecutorEventLoop(netty.executor(), dependencies.fatalListener());
+    this.recentClients =
+        new RecentClients(loop, MemoryPlan.recentClients(dependencies.heapBytes()));
     this.authWorker = dependencies.startWorker(config, "auth");
     this.fetchers =
         new ThreadPool(
@@ -221,7 +226,9 @@ final class NodeHost implements Platform.Host {
                 KvServices::of,
                 (server, shared) -> EtcdServices.of(server, shared, config.etcdVersion())));
     netty.inbound().refuseEarly(EtcdServices.earlyRefusal(created.shedding(), monitoring.calls));
-    netty.inbound().refuseAfterPause(EtcdServices.pausedRefusal(monitoring.calls));
+    netty
+        .inbound()
+        .refuseAfterPause(EtcdServices.pausedRefusal(monitoring.calls, created.refusals()));
     netty.serveHttp(startup.dependencies().wallMillis(), gateway(created.methods(), requests));
     return created;
   }
@@ -336,7 +343,8 @@ final class NodeHost implements Platform.Host {
     boolean requiresTls = NodeSettings.requiresTls(config);
     layer.requests().onChange(new AuthMonitor(machine, requiresTls)::onChange);
     UserService users = new UserService(data, machine, authenticator, transport::authEnableRefusal);
-    return new ApiServer.Services(data, layer.watches(), layer.locks(), users, authenticator);
+    return new ApiServer.Services(
+        data, layer.watches(), layer.locks(), users, authenticator, recentClients);
   }
 
   /**

@@ -42,6 +42,7 @@ final class AccessRulesTest {
           "kv.v1.ClusterService/Diagnose",
           "kv.v1.ClusterService/FollowLog",
           "kv.v1.ClusterService/Top",
+          "kv.v1.ClusterService/Clients",
           "kv.v1.ClusterService/AddMember",
           "kv.v1.ClusterService/RemoveMember",
           "kv.v1.ClusterService/ReplaceMember",

@@ -81,7 +81,14 @@ final class ServiceFixture implements AutoCloseable {
 
   private final ApiServer.Node node;
   private final ApiServer.Shared shared;
-  private final RefusalLog log = new RefusalLog(loop);
+  final RecentClients recent = new RecentClients(loop, 1 << 20);
+  private final ClientSurvey.Sources clients =
+      new ClientSurvey.Sources(loop, new UnlimitedConnections(), List.of(streams), recent);
+
+  /** The lines about refusals. */
+  final List<String> logged = new ArrayList<>();
+
+  private final RefusalLog log = new RefusalLog(clients, (line, _) -> logged.add(line));
   private final Authenticator authenticator =
       new Authenticator(
           machine,
@@ -133,7 +140,9 @@ final class ServiceFixture implements AutoCloseable {
             layer.locks(),
             users,
             new ApiServer.OpenCalls(),
-            new Shedding(loop::nowNanos));
+            new Shedding(loop::nowNanos),
+            clients);
+    log.start();
     List<ApiServer.Api> apis =
         List.of(
             KvServices.of(node, shared),

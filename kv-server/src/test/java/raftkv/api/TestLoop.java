@@ -12,12 +12,16 @@ import raftkv.ports.EventLoop;
 final class TestLoop implements EventLoop {
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final List<Runnable> timers = new ArrayList<>();
+
+  /** Moves the clock, without running timers. */
+  long elapsedNanos;
+
   private boolean running;
   private boolean held;
 
   @Override
   public long nowNanos() {
-    return ScriptedRequests.NOW;
+    return ScriptedRequests.NOW + elapsedNanos;
   }
 
   @Override

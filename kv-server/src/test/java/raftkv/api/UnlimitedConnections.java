@@ -1,7 +1,9 @@
 package raftkv.api;
 
 import java.net.SocketAddress;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import raftkv.identity.ClientConnection;
 import raftkv.ports.ConnectionLimit;
 import raftkv.ports.StreamControl;
 
@@ -11,6 +13,20 @@ final class UnlimitedConnections implements ConnectionLimit {
   public int clients() {
     return 0;
   }
+
+  @Override
+  public List<ClientConnection> listClients() {
+    return List.of();
+  }
+
+  @Override
+  public @Nullable ClientConnection clientAt(
+      @Nullable SocketAddress local, @Nullable SocketAddress remote) {
+    return null;
+  }
+
+  @Override
+  public void onLimitReached(Runnable listener) {}
 
   @Override
   public int maxClients() {

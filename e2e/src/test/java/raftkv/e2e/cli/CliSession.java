@@ -14,8 +14,8 @@ import raftkv.cli.common.output.Terminal;
 import raftkv.e2e.cluster.Program;
 
 /** Runs {@code kv-cli} in this process, which saves starting a JVM for each command. */
-record CliSession(Map<String, String> environment) {
-  static CliSession at(List<String> endpoints) {
+public record CliSession(Map<String, String> environment) {
+  public static CliSession at(List<String> endpoints) {
     return new CliSession(Map.of("KV_ENDPOINTS", String.join(",", endpoints), "KV_TIMEOUT", "30s"));
   }
 
@@ -25,12 +25,12 @@ record CliSession(Map<String, String> environment) {
     return new CliSession(more);
   }
 
-  CliSession as(String user, String password) {
+  public CliSession as(String user, String password) {
     return with("KV_USER", user).with("KV_PASSWORD", password);
   }
 
   /** Runs a command, whose arguments are separated by spaces, whatever its outcome. */
-  Program attempt(String command) {
+  public Program attempt(String command) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Terminal terminal =
@@ -45,14 +45,14 @@ record CliSession(Map<String, String> environment) {
   }
 
   /** Runs a command that must succeed, and returns its output. */
-  String run(String command) {
+  public String run(String command) {
     Program program = attempt(command);
     assertThat(program.exitCode()).as("%s: %s", command, program.err()).isZero();
     return program.out();
   }
 
   /** Runs a command that must exit with this code, and returns its error output. */
-  String fail(int exitCode, String command) {
+  public String fail(int exitCode, String command) {
     Program program = attempt(command);
     assertThat(program.exitCode()).as("%s: %s", command, program.err()).isEqualTo(exitCode);
     return program.err();

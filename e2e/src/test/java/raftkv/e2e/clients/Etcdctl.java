@@ -166,6 +166,10 @@ final class Etcdctl {
     }
 
     /** Ends the command with a signal. */
+    long pid() {
+      return process.pid();
+    }
+
     void terminate() {
       process.destroy();
     }

@@ -57,6 +57,7 @@ class WatchRoomIT extends WatchFixture {
     assertThat(moving).anyMatch(client -> client.breaks(NO_STREAM) > 0);
     retrying.forEach(client -> client.awaitBreak(NO_STREAM));
     full.awaitLog("no room for a watch", "KV_HEAP");
+    full.awaitLog("the largest clients", "4096 of ", " streams: ", "agent=\"grpc-java");
     crowd.getFirst().close();
     assertWorking(retrying);
   }
@@ -84,7 +85,8 @@ class WatchRoomIT extends WatchFixture {
     crowd.add(go(large, 5));
     crowd.getLast().awaitCreated();
     old.add(1).awaitEnd(NO_WATCH, 1);
-    node.awaitLog("refused etcdserverpb.Watch/Watch of", NO_WATCH);
+    node.awaitLog("refused ", "method=etcdserverpb.Watch/Watch", NO_WATCH);
+    node.awaitLog("the largest clients", " watches: ", "agent=\"grpc-go");
     List<EtcdWatchers> retrying = request(large);
     retrying.forEach(client -> client.awaitBreak(NO_WATCH));
 
@@ -112,7 +114,7 @@ class WatchRoomIT extends WatchFixture {
     jetcd.awaitValue("value", 2_048);
     assertThat(go.breaks("")).isZero();
     assertThat(jetcd.breaks("")).isEqualTo(20);
-    node.awaitLog("refused etcdserverpb.Watch/Watch of");
+    node.awaitLog("refused ", "TOO_MANY_STREAMS", "method=etcdserverpb.Watch/Watch");
   }
 
   @Test
@@ -132,6 +134,7 @@ class WatchRoomIT extends WatchFixture {
 
     List<EtcdWatchers> clients = request(spec);
     clients.forEach(client -> client.awaitBreak("connections"));
+    node.awaitLog("the largest clients", " connections: address=127.0.0.1 agent=\"\"");
     for (Socket socket : idle) {
       socket.close();
     }

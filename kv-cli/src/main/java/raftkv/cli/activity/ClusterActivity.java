@@ -1,23 +1,14 @@
 package raftkv.cli.activity;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
-import raftkv.cli.common.cluster.ClusterView;
-import raftkv.cli.common.cluster.Futures;
 import raftkv.client.ClusterCalls;
 import raftkv.client.Keys;
-import raftkv.client.KvException;
-import raftkv.client.session.CopyFailure;
 import raftkv.proto.kv.v1.ClientLoad;
-import raftkv.proto.kv.v1.Member;
-import raftkv.proto.kv.v1.MembersResponse;
 import raftkv.proto.kv.v1.PrefixLoad;
 import raftkv.proto.kv.v1.RequestLoad;
 import raftkv.proto.kv.v1.TopRequest;
@@ -33,9 +24,6 @@ public final class ClusterActivity {
 
   /** One kind of request for the keys with a prefix. */
   public record Target(String operation, String prefix) {}
-
-  /** A node whose load is not included, and why. */
-  public record Missing(String endpoint, String reason) {}
 
   /** Load per second, summed over the members. */
   public static final class Rates {
@@ -84,11 +72,7 @@ public final class ClusterActivity {
   }
 
   public final Rates total = new Rates();
-
-  /** The ids of the nodes that have responded. */
-  public final List<Integer> nodes = new ArrayList<>();
-
-  public final List<Missing> missing = new ArrayList<>();
+  public final MemberPoll<TopResponse> poll;
 
   /** The work per second that a row can lack. */
   public double maxErrorMillis;
@@ -96,46 +80,20 @@ public final class ClusterActivity {
   private final Map<Client, Rates> clients = new LinkedHashMap<>();
   private final Map<Target, Rates> prefixes = new LinkedHashMap<>();
 
-  private ClusterActivity() {}
+  private ClusterActivity(MemberPoll<TopResponse> poll) {
+    this.poll = poll;
+    poll.responses.values().forEach(this::add);
+  }
 
-  /**
-   * Asks all endpoints for their load.
-   *
-   * @param expectsAll whether a member counts as missing even if it is not among the endpoints
-   * @throws KvException if the caller lacks the permission
-   */
+  /** Asks all endpoints for their load. See {@link MemberPoll}. */
   public static ClusterActivity top(
       ClusterCalls cluster, TopRequest request, boolean expectsAll, Duration timeout) {
-    List<CompletableFuture<TopResponse>> calls =
-        IntStream.range(0, cluster.endpoints().size())
-            .mapToObj(endpoint -> cluster.top(endpoint, request, timeout))
-            .toList();
-    ClusterActivity activity = new ClusterActivity();
-    MembersResponse members = null;
-    for (int i = 0; i < calls.size(); i++) {
-      try {
-        activity.add(Futures.on(calls.get(i)));
-        if (expectsAll && members == null) {
-          members = Futures.orNull(cluster.members(i, timeout));
-        }
-      } catch (KvException failure) {
-        throwIfDenial(failure);
-        String reason = failure.reason() + ": " + failure.getMessage();
-        activity.missing.add(new Missing(cluster.endpoints().get(i), reason));
-      }
-    }
-    if (members != null) {
-      activity.compareWith(members.getMembersList());
-    }
-    return activity;
+    MemberPoll<TopResponse> poll = new MemberPoll<>(cluster, expectsAll, timeout);
+    return new ClusterActivity(
+        poll.ask(endpoint -> cluster.top(endpoint, request, timeout), TopResponse::getHeader));
   }
 
   private void add(TopResponse response) {
-    // Two endpoints can lead to one node.
-    if (nodes.contains(response.getHeader().getNodeId())) {
-      return;
-    }
-    nodes.add(response.getHeader().getNodeId());
     double seconds = Math.max(MIN_WINDOW_SECONDS, response.getWindowNanos() / 1e9);
     total.add(response.getTotal(), seconds);
     maxErrorMillis += response.getMaxErrorNanos() / 1e6 / seconds;
@@ -146,20 +104,6 @@ public final class ClusterActivity {
     for (PrefixLoad row : response.getPrefixesList()) {
       Target target = new Target(row.getOperation(), Keys.of(row.getPrefix().toByteArray()));
       prefixes.computeIfAbsent(target, any -> new Rates()).add(row, seconds);
-    }
-  }
-
-  /** An endpoint that has failed may stand for a member under another address, or for none. */
-  private void compareWith(List<Member> members) {
-    List<Member> silent = members.stream().filter(m -> !nodes.contains(m.getNodeId())).toList();
-    if (silent.isEmpty() && !members.isEmpty()) {
-      missing.clear();
-    }
-    for (Member member : silent) {
-      boolean isListed = missing.stream().anyMatch(m -> m.endpoint.equals(member.getEndpoint()));
-      if (!isListed && missing.size() < silent.size()) {
-        missing.add(new Missing(member.getEndpoint(), CopyFailure.NOT_CONNECTED));
-      }
     }
   }
 
@@ -178,13 +122,5 @@ public final class ClusterActivity {
         .sorted(Comparator.comparingDouble(row -> -row.getValue().workMillis))
         .limit(limit)
         .toList();
-  }
-
-  /** Throws a failure that is due to the user or the certificate, not to one node. */
-  public static void throwIfDenial(KvException failure) {
-    ClusterView.throwIfDenial(failure);
-    if (failure.reason().equals(KvException.NOT_PERMITTED)) {
-      throw failure;
-    }
   }
 }

@@ -2,7 +2,6 @@ package raftkv.cli.status;
 
 import java.io.PrintStream;
 import java.time.Duration;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -76,11 +75,11 @@ public final class TopCommand implements Subcommand {
       return refresh(shared);
     }
     ClusterActivity activity = fetch(shared);
-    if (printer.isJson() || !activity.nodes.isEmpty()) {
+    if (printer.isJson() || !activity.poll.responses.isEmpty()) {
       printer.printVerbatim(text(activity), json(activity));
     }
-    warnings(activity).forEach(printer::note);
-    return activity.missing.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
+    activity.poll.warnings("load").forEach(printer::note);
+    return activity.poll.missing.isEmpty() ? ExitCode.DONE : ExitCode.UNAVAILABLE;
   }
 
   private ClusterActivity fetch(RootCommand shared) {
@@ -97,18 +96,12 @@ public final class TopCommand implements Subcommand {
       ClusterActivity activity = fetch(shared);
       shared.terminal().clearScreen();
       out.println(text(activity));
-      warnings(activity).forEach(warning -> out.println(Escapes.visible(warning)));
+      activity.poll.warnings("load").forEach(warning -> out.println(Escapes.visible(warning)));
       if (out.checkError()) {
         return ExitCode.DONE;
       }
       Thread.sleep(REFRESH.toMillis());
     }
-  }
-
-  private static List<String> warnings(ClusterActivity activity) {
-    return activity.missing.stream()
-        .map(node -> "without the load of " + node.endpoint() + ": " + node.reason())
-        .toList();
   }
 
   private String text(ClusterActivity activity) {
@@ -130,7 +123,7 @@ public final class TopCommand implements Subcommand {
         String.format(
             Locale.ROOT,
             "nodes: %d, requests/s: %s, estimated CPU: %s ms/s",
-            activity.nodes.size(),
+            activity.poll.responses.size(),
             number(total.requests),
             number(total.workMillis));
     return summary + "\n\n" + clients + "\n\n" + prefixes;
@@ -164,13 +157,9 @@ public final class TopCommand implements Subcommand {
   }
 
   private Json json(ClusterActivity activity) {
-    List<Json> missing =
-        activity.missing.stream()
-            .map(node -> new Json().with("endpoint", node.endpoint()).with("error", node.reason()))
-            .toList();
-    return new Json()
-        .with("nodes", activity.nodes.size())
-        .with("missing", missing)
+    return activity
+        .poll
+        .json()
         .with("total", withRates(new Json(), activity.total))
         .withDecimal("max_error_ms_per_second", activity.maxErrorMillis)
         .with("clients", activity.clients(limit).stream().map(TopCommand::clientJson).toList())

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
-import raftkv.cli.activity.ClusterActivity;
+import raftkv.cli.activity.MemberPoll;
 import raftkv.cli.common.ExitCode;
 import raftkv.cli.common.Subcommand;
 import raftkv.cli.common.UsageError;
@@ -109,7 +109,7 @@ public final class UsageCommand implements Subcommand {
       try {
         return Futures.on(cluster.prefixUsage(endpoint, request, time.atMost(timeout)));
       } catch (KvException failure) {
-        ClusterActivity.throwIfDenial(failure);
+        MemberPoll.throwIfDenial(failure);
         first = first == null ? failure : first;
       }
     }

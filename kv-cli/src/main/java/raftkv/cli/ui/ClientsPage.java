@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.Map;
 import raftkv.cli.activity.ClusterActivity;
 import raftkv.cli.activity.ClusterActivity.Rates;
+import raftkv.cli.activity.MemberPoll;
 import raftkv.client.KvException;
 import raftkv.html.Html;
 import raftkv.html.Tone;
@@ -30,7 +31,7 @@ final class ClientsPage {
     }
     Page page = new Page(store, "Clients", Page.Tab.CLIENTS, Page.ALWAYS);
     Html html = page.html;
-    for (ClusterActivity.Missing node : activity.missing) {
+    for (MemberPoll.Missing node : activity.poll.missing) {
       page.notice(
           Tone.WARNING, "Without the load of " + node.endpoint(), Units.capitalized(node.reason()));
     }
@@ -38,7 +39,7 @@ final class ClientsPage {
         "Busiest clients",
         Units.rate(activity.total.requests)
             + " on "
-            + Page.count(activity.nodes.size(), "node")
+            + Page.count(activity.poll.responses.size(), "node")
             + ", over the last 5 to 10 seconds");
     page.table("load", "Client", "Share of the work", "#Requests", "#Keys", "#In", "#Out");
     for (Map.Entry<ClusterActivity.Client, Rates> row : activity.clients(ROWS)) {

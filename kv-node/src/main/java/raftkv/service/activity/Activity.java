@@ -114,11 +114,6 @@ public final class Activity {
     slowLog = thresholdNanos == 0 ? null : new SlowLog(loop, thresholdNanos, log);
   }
 
-  /** Removes the keys from the slow-request lines of a log. */
-  public static String withoutKeys(String log) {
-    return SlowLog.withoutKeys(log);
-  }
-
   /** Starts to measure a request, unless it is the server's own. */
   public void begin(
       Measurement request, Operation operation, Credentials caller, long queuedNanos) {

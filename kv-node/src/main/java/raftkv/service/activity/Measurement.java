@@ -64,7 +64,7 @@ public class Measurement {
   }
 
   /** Null if the request names no key. */
-  final @Nullable KeyRange range() {
+  protected final @Nullable KeyRange range() {
     return key == null ? range : KeyRange.only(key);
   }
 }

@@ -3,11 +3,9 @@ package raftkv.service.activity;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import raftkv.ports.EventLoop;
 import raftkv.service.auth.AuditLog;
@@ -30,12 +28,6 @@ final class SlowLog {
   /** A request with less work does not delay others noticeably. */
   private static final long MIN_CAUSE_NANOS = 1_000_000;
 
-  private static final int MAX_SHOWN_BYTES = 256;
-
-  /** The keys are the end of a line. No other field can contain a space. */
-  private static final Pattern KEYS =
-      Pattern.compile("( response_bytes=[0-9]+) (?:key|prefix|from)=.*");
-
   private record Kind(AuditLog.Subject call, String folder) {}
 
   private record Line(Kind kind, long rank, String text) {}
@@ -55,10 +47,6 @@ final class SlowLog {
     this.loop = loop;
     this.thresholdNanos = thresholdNanos;
     this.log = log;
-  }
-
-  static String withoutKeys(String log) {
-    return KEYS.matcher(log).replaceAll("$1");
   }
 
   /** Considers a request that has ended. Builds a line only if it displaces another. */
@@ -126,7 +114,7 @@ final class SlowLog {
     if (range == null) {
       return new Kind(caller.subject(), "");
     }
-    int shared = Math.min(Folders.shared(range), MAX_SHOWN_BYTES);
+    int shared = Math.min(Folders.shared(range), LogFields.MAX_SHOWN_BYTES);
     int folder = Folders.end(range.from(), 0, shared, Activity.MAX_DEPTH);
     return new Kind(
         caller.subject(), new String(range.from(), 0, folder, StandardCharsets.ISO_8859_1));
@@ -138,43 +126,13 @@ final class SlowLog {
         + (request.queuedNanos < MIN_CAUSE_NANOS ? "" : " queued=" + millis(request.queuedNanos))
         + (" method=" + call.method())
         + (request.refusal == null ? "" : " error=" + request.refusal)
-        + (call.user().isEmpty()
-            ? ""
-            : " user=" + quoted(call.user().getBytes(StandardCharsets.UTF_8)))
+        + LogFields.user(call.user())
         + (" address=" + caller.client() + " keys=" + request.keys)
         + (" request_bytes=" + request.requestBytes + " response_bytes=" + request.responseBytes)
-        + describe(request.range());
-  }
-
-  private static String describe(@Nullable KeyRange range) {
-    if (range == null) {
-      return "";
-    }
-    if (range.isOneKey()) {
-      return " key=" + quoted(range.from());
-    }
-    if (range.isPrefix()) {
-      return " prefix=" + quoted(range.from());
-    }
-    byte[] end = range.end();
-    return " from=" + quoted(range.from()) + (end == null ? "" : " to=" + quoted(end));
+        + LogFields.keys(request.range());
   }
 
   private static String millis(long nanos) {
     return String.format(Locale.ROOT, "%.1fms", nanos / 1e6);
-  }
-
-  /** Escapes all but visible ASCII, so that a client can forge neither a line nor a field. */
-  private static String quoted(byte[] bytes) {
-    StringBuilder text = new StringBuilder("\"");
-    for (int i = 0; i < Math.min(bytes.length, MAX_SHOWN_BYTES); i++) {
-      byte one = bytes[i];
-      if (one > ' ' && one < 0x7f && one != '"' && one != '\\') {
-        text.append((char) one);
-      } else {
-        text.append("\\x").append(HexFormat.of().toHexDigits(one));
-      }
-    }
-    return text.append(bytes.length > MAX_SHOWN_BYTES ? "\"..." : "\"").toString();
   }
 }

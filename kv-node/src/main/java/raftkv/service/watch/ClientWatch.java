@@ -8,6 +8,7 @@ import raftkv.service.ValueLoader;
 import raftkv.service.WatchStarts;
 import raftkv.service.activity.Activity;
 import raftkv.service.auth.Permit;
+import raftkv.state.model.KeyRange;
 import raftkv.state.watch.Batch;
 import raftkv.state.watch.Quota;
 import raftkv.state.watch.Selection;
@@ -61,6 +62,19 @@ public final class ClientWatch {
     void undeliverable(Refusal refusal);
   }
 
+  /** How much a watch has sent. What its client has processed is unknown. */
+  public enum State {
+    /** Its client has stopped reading. */
+    STALLED,
+
+    BEHIND,
+
+    /** Every change that this node has applied has left the node. */
+    CURRENT
+  }
+
+  private static final long STALL_NANOS = 1_000_000_000L;
+
   final long heapBytes;
 
   private final WatchRegistry registry;
@@ -108,6 +122,20 @@ public final class ClientWatch {
       progressTimer.cancel();
     }
     stream.remove(this);
+  }
+
+  public KeyRange range() {
+    return request.selection().range();
+  }
+
+  public State state() {
+    if (stream.allowance.unreadNanos() >= STALL_NANOS) {
+      return State.STALLED;
+    }
+    boolean isMatched = registry.watches.matchedThrough() >= registry.machine.appliedIndex();
+    return isMatched && isSynced() && stream.allowance.heldBytes() == 0
+        ? State.CURRENT
+        : State.BEHIND;
   }
 
   /** The read that precedes the watch has completed. */

@@ -2,6 +2,8 @@ package raftkv.service.watch;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
@@ -59,9 +61,9 @@ public final class Subscription extends Subscriber {
   private record ProgressRequest(long appliedIndex, LongConsumer respond) {}
 
   final Credentials credentials;
+  final Allowance allowance;
 
   private final WatchRegistry registry;
-  private final Allowance allowance;
   private final Listener listener;
   private final Queue<Response> responses = new ArrayDeque<>();
   private final Set<ClientWatch> watches = new LinkedHashSet<>();
@@ -114,6 +116,11 @@ public final class Subscription extends Subscriber {
     responses.add(new Response(watch::isReadyToStart, watch::start));
     (request.from() == 0 ? linearizable : local).add(watch, deadlineNanos);
     return Outcome.of(watch);
+  }
+
+  /** The open watches, oldest first. */
+  public Collection<ClientWatch> watches() {
+    return closed ? List.of() : Collections.unmodifiableSet(watches);
   }
 
   /** Whether this stream, with that watch, is itself the cause of a refusal to create it. */

@@ -234,7 +234,7 @@ class ActivityTest {
     assertThat(log.get(0))
         .contains(" user=\"x\\x20response_bytes=1\\x0a\" ")
         .endsWith(" from=\"secret\\x22\\x0a\\xff\" to=\"secret" + "z".repeat(250) + "\"...");
-    assertThat(Activity.withoutKeys(log.get(0) + "\nnext line\n"))
+    assertThat(LogFields.withoutKeys(log.get(0) + "\nnext line\n"))
         .doesNotContain("secret")
         .endsWith(" response_bytes=0\nnext line\n");
   }

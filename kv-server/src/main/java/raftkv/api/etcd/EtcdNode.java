@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import raftkv.api.ApiServer;
 import raftkv.api.Call;
 import raftkv.api.Errors;
+import raftkv.api.RecentClients;
 import raftkv.node.contract.NodeHeader;
 import raftkv.node.contract.NodeStatus;
 import raftkv.node.contract.ReadRequest;
@@ -31,6 +32,7 @@ final class EtcdNode {
   final KvService service;
   final Errors errors;
   final ApiServer.OpenCalls open;
+  final RecentClients recent;
 
   EtcdNode(ApiServer.Node node, ApiServer.Shared shared) {
     this.requests = node.requests();
@@ -39,6 +41,7 @@ final class EtcdNode {
     this.service = shared.service();
     this.errors = shared.errors();
     this.open = shared.open();
+    this.recent = shared.clients().recent();
   }
 
   /** Creates the unary call whose handler is running, and whose request is small. */

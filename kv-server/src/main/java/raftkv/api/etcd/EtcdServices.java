@@ -12,6 +12,7 @@ import raftkv.api.ApiServer;
 import raftkv.api.CallMetrics;
 import raftkv.api.Errors;
 import raftkv.api.LeaderGuard;
+import raftkv.api.RefusalLog;
 import raftkv.api.Shedding;
 import raftkv.errors.Refusal;
 import raftkv.net.inbound.EarlyRefusal;
@@ -64,14 +65,17 @@ public final class EtcdServices {
   }
 
   /** Sends the watch streams without room to another node, before gRPC sees them. */
-  public static PausedRefusal pausedRefusal(CallMetrics metrics) {
+  public static PausedRefusal pausedRefusal(CallMetrics metrics, RefusalLog log) {
     MethodDescriptor<?, ?> watch = WatchGrpc.getWatchMethod();
     StatusRuntimeException error =
         Errors.tooManyStreams("this node has no room for another watch", true);
     return new PausedRefusal(
         "/" + watch.getFullMethodName(),
         error,
-        () -> metrics.countRefused(watch, error.getStatus(), 0));
+        () -> {
+          metrics.countRefused(watch, error.getStatus(), 0);
+          log.nameLargestClients();
+        });
   }
 
   private static List<ServerServiceDefinition> guarded(

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import raftkv.api.Call;
 import raftkv.api.GuardedCall;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.LeaseRequest.LeaseTime;
@@ -57,7 +58,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
   private final EtcdNode node;
   private final Registry registry;
   private final ServerCallStreamObserver<LeaseKeepAliveResponse> responses;
-  private final Responder<LeaseKeepAliveResponse> failures;
+  private final Call<LeaseKeepAliveResponse> failures;
   private final LeaseRenewals renewals;
   private final Allowance allowance = GuardedCall.current().allowance();
   private final ArrayDeque<Renewal> window = new ArrayDeque<>();
@@ -172,6 +173,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     @Override
     public void succeed(LeaseTime time) {
+      node.recent.renewed(failures.guarded(), lease);
       respond(TimeUnit.MILLISECONDS.toSeconds(time.ttlMillis()));
     }
 
@@ -184,6 +186,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     @Override
     public void refuse(Refusal refusal) {
       if (refusal.reason() == Refusal.Reason.LEASE_NOT_FOUND) {
+        node.errors.log().refused(failures.guarded(), refusal, null, 0);
         respond(0);
       } else {
         abort(() -> failures.refuse(refusal));

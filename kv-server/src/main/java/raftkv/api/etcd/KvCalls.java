@@ -125,7 +125,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
         call,
         () ->
             write(
-                checked(new TxnBranches(List.of(), List.of(operation.get()), List.of())),
+                checked(new TxnBranches(List.of(), List.of(operation.get()), List.of()), call),
                 call,
                 (branch, header) -> response.apply(branch.results().get(0), header)));
   }
@@ -135,7 +135,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
     refusing(
         call,
         () -> {
-          TxnBranches branches = checkedBranches(request);
+          TxnBranches branches = checkedBranches(request, call);
           if (branches.canWrite()) {
             write(branches, call, RangeResponses::transaction);
           } else {
@@ -175,21 +175,21 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
   }
 
   /** This node may lag, so the limit on operations is checked later, on a current state. */
-  private TxnBranches checkedBranches(TxnRequest request) {
+  private TxnBranches checkedBranches(TxnRequest request, Call<?> call) {
     try {
       int highest = node.machine.requestLimits().maxBatchOperations();
-      return checked(KvMessages.branches(request, highest));
-    } catch (StatusRuntimeException invalid) {
+      return checked(KvMessages.branches(request, highest), call);
+    } catch (StatusRuntimeException | Call.ContinuationException invalid) {
       // Of several faults, etcd reports too many operations first.
       KvMessages.branches(request, node.machine.limits().maxBatchOperations());
       throw invalid;
     }
   }
 
-  private TxnBranches checked(TxnBranches branches) {
+  private TxnBranches checked(TxnBranches branches, Call<?> call) {
     KvAnswer.Refused refused = TxnRules.refusalOf(branches, node.machine.requestLimits());
     if (refused != null) {
-      throw EtcdErrors.of(refused.refusal());
+      throw new Call.ContinuationException(() -> call.refuse(refused.refusal(), branches.span()));
     }
     return branches;
   }
@@ -210,7 +210,7 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
   private static void refusing(Responder<?> responder, Runnable step) {
     try {
       step.run();
-    } catch (StatusRuntimeException malformed) {
+    } catch (StatusRuntimeException | Call.ContinuationException malformed) {
       responder.fail(malformed);
     }
   }

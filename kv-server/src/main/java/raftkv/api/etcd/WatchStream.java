@@ -84,6 +84,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
     this.events = events;
     this.call = call;
     this.subscription = shared.watches().subscribe(guarded.allowance(), this);
+    guarded.carry(subscription);
     Runnable close =
         () -> {
           subscription.close();
@@ -145,7 +146,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
   }
 
   private void onNoRoom(ClientWatch.Request request, String reason) {
-    errors.logRefusal(guarded, reason);
+    errors.log().nameLargestClients();
     boolean isYoung = node.requests.nowNanos() - openedNanos < YOUNG_NANOS;
     boolean isAtFault = subscription.hasLargeShareWith(request);
     if ((isYoung || watchers.isEmpty()) && !isAtFault && !guarded.isJson()) {
@@ -290,8 +291,13 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
         call.request(1);
       } else {
         watchers.remove(id);
+        record(refusal);
         onNoRoom(request, refusal.sentence());
       }
+    }
+
+    private void record(Refusal refusal) {
+      errors.log().refused(guarded, refusal, selection.range(), 0);
     }
 
     /** A watch of an existing key, such as a lock waiter's, outlives the history (ADR 103). */
@@ -324,6 +330,7 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
       if (watchers.remove(id, this) && nextId == id + 1) {
         nextId = id;
       }
+      record(denial);
       sendRefusal(reasonOf(denial));
     }
 
@@ -358,11 +365,13 @@ final class WatchStream implements StreamObserver<WatchRequest>, Subscription.Li
 
     @Override
     public void compacted(long oldest) {
+      record(Refusal.logCompacted(oldest));
       end(response(id, sentThrough).setCompactRevision(oldest));
     }
 
     @Override
     public void undeliverable(Refusal refusal) {
+      record(refusal);
       end(response(id, sentThrough).setCancelReason(reasonOf(refusal)));
     }
 

@@ -24,7 +24,7 @@ record CallHeaders(Metadata metadata, @Nullable Long timeoutNanos) {
     Metadata metadata = new Metadata();
     for (Map.Entry<String, String> header : request.headers()) {
       String name = header.getKey().toLowerCase(Locale.ROOT);
-      if (name.equals("authorization")) {
+      if (name.equals("authorization") || name.equals("user-agent")) {
         put(metadata, name, header.getValue());
       } else if (name.startsWith(METADATA_PREFIX)) {
         put(metadata, name.substring(METADATA_PREFIX.length()), header.getValue());

@@ -4,11 +4,17 @@ import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
+import java.util.function.Consumer;
+import raftkv.api.ApiServer;
 import raftkv.api.Call;
+import raftkv.api.ClientSurvey;
 import raftkv.api.InvalidRequest;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
+import raftkv.node.contract.Requests;
 import raftkv.proto.kv.v1.ClientLoad;
+import raftkv.proto.kv.v1.ClientsRequest;
+import raftkv.proto.kv.v1.ClientsResponse;
 import raftkv.proto.kv.v1.FolderUsage;
 import raftkv.proto.kv.v1.PrefixLoad;
 import raftkv.proto.kv.v1.PrefixUsageRequest;
@@ -26,17 +32,26 @@ import raftkv.service.activity.Load;
 import raftkv.service.activity.PrefixUsage;
 import raftkv.service.auth.Permit;
 
-/** The calls that say which clients and prefixes cause load and take space. */
+/** The calls that say who the clients are, and what causes load and takes space. */
 final class ActivityCalls {
   private static final int DEFAULT_TOP_DEPTH = 3;
   private static final int MAX_USAGE_DEPTH = 64;
   private static final int DEFAULT_FOLDERS = 100;
   private static final int MAX_FOLDERS = 1_000;
 
-  private final DataRequests data;
+  private static final int MAX_SURVEYS = 4;
 
-  ActivityCalls(DataRequests data) {
+  /** A node that cannot confirm in this time that it is current lists its watches as behind. */
+  private static final long CONFIRM_NANOS = 1_000_000_000L;
+
+  private final Requests requests;
+  private final DataRequests data;
+  private final ApiServer.OpenCalls open;
+
+  ActivityCalls(Requests requests, DataRequests data, ApiServer.OpenCalls open) {
+    this.requests = requests;
     this.data = data;
+    this.open = open;
   }
 
   void usage(
@@ -83,14 +98,32 @@ final class ActivityCalls {
     Call<TopResponse> call = data.call(request, observer);
     call.run(() -> {
       int depth = number(request.getDepth(), "depth", DEFAULT_TOP_DEPTH, Activity.MAX_DEPTH);
-      TopResponse response =
-          response(data.service().activity().report(depth, request.getConnections()));
-      if (call.allowance().tryOverdraw(call.sizeOf(response))) {
-        call.succeed(response);
-      } else {
-        call.refuse(Refusal.overloaded("memory for responses"));
-      }
+      call.succeedAtOnce(
+          response(data.service().activity().report(depth, request.getConnections())));
     });
+  }
+
+  void clients(ClientsRequest request, StreamObserver<ClientsResponse> observer) {
+    Call<ClientsResponse> call = data.call(request, observer);
+    if (open.surveys >= MAX_SURVEYS) {
+      call.refuse(Refusal.overloaded("lists of clients"));
+      return;
+    }
+    open.surveys++;
+    Consumer<ClientsResponse.Builder> done =
+        response -> {
+          open.surveys--;
+          call.run(() -> call.succeedAtOnce(response.setHeader(data.header()).build()));
+        };
+    ClientSurvey survey = new ClientSurvey(data.clients);
+    switch (request.getQuestionCase()) {
+      case CONNECTIONS, QUESTION_NOT_SET -> survey.clients(request.getConnections(), done);
+      case LEASE_ID -> done.accept(survey.lastRenewal(request.getLeaseId()));
+      case WATCHING ->
+          requests.read(
+              new ReadRequest(new ReadRequest.Linearizable(), requests.nowNanos() + CONFIRM_NANOS),
+              read -> survey.watching(request.getWatching().toByteArray(), read.isDone(), done));
+    }
   }
 
   private TopResponse response(Activity.Report report) {

@@ -16,7 +16,6 @@ import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
 import raftkv.api.MemberFields;
 import raftkv.api.TimeMarks;
-import raftkv.errors.Refusal;
 import raftkv.monitoring.health.HealthMonitor;
 import raftkv.node.contract.HashRequest;
 import raftkv.node.contract.NodeStatus;
@@ -29,6 +28,8 @@ import raftkv.proto.kv.v1.AddMemberRequest;
 import raftkv.proto.kv.v1.AddMemberResponse;
 import raftkv.proto.kv.v1.BackupRequest;
 import raftkv.proto.kv.v1.BackupResponse;
+import raftkv.proto.kv.v1.ClientsRequest;
+import raftkv.proto.kv.v1.ClientsResponse;
 import raftkv.proto.kv.v1.ClusterServiceGrpc;
 import raftkv.proto.kv.v1.DiagnoseRequest;
 import raftkv.proto.kv.v1.DiagnoseResponse;
@@ -97,7 +98,7 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
     this.requests = node.requests();
     this.members = new MemberCalls(node.requests(), data, new MemberMessages(node.endpoints()));
     this.logs = new LogStreams(node, data, shared.open());
-    this.activity = new ActivityCalls(data);
+    this.activity = new ActivityCalls(requests, data, shared.open());
     this.machine = node.machine();
     this.endpoints = node.endpoints();
     this.timeMarks = node.timeMarks();
@@ -281,6 +282,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
   }
 
   @Override
+  public void clients(ClientsRequest request, StreamObserver<ClientsResponse> observer) {
+    activity.clients(request, observer);
+  }
+
+  @Override
   public void diagnose(DiagnoseRequest request, StreamObserver<DiagnoseResponse> observer) {
     Call<DiagnoseResponse> call = data.call(request, observer);
     diagnostics.collect(texts -> loop.execute(() -> onDiagnosis(call, texts)));
@@ -288,16 +294,11 @@ final class ClusterCalls extends ClusterServiceGrpc.ClusterServiceImplBase {
 
   /** The texts include up to 1 MiB of log, so a response that does not fit is not kept waiting. */
   private void onDiagnosis(Call<DiagnoseResponse> call, Map<String, String> texts) {
-    DiagnoseResponse response =
+    call.succeedAtOnce(
         DiagnoseResponse.newBuilder()
             .setHeader(endpoints.header(requests.header()))
             .putAllTexts(texts)
-            .build();
-    if (call.allowance().tryOverdraw(call.sizeOf(response))) {
-      call.succeed(response);
-    } else {
-      call.refuse(Refusal.overloaded("memory for responses"));
-    }
+            .build());
   }
 
   @Override

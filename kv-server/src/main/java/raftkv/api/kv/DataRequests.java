@@ -8,6 +8,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import raftkv.api.ApiServer;
 import raftkv.api.Call;
+import raftkv.api.ClientSurvey;
 import raftkv.api.Errors;
 import raftkv.api.InvalidRequest;
 import raftkv.errors.Refusal;
@@ -33,6 +34,7 @@ final class DataRequests {
   private final Headers headers;
   private final Errors errors;
   private final RequestFields fields;
+  final ClientSurvey.Sources clients;
   private final Function<Refusal, StatusRuntimeException> readErrors;
   private final Function<Refusal, StatusRuntimeException> writeErrors;
 
@@ -42,6 +44,7 @@ final class DataRequests {
     this.machine = node.machine();
     this.headers = new Headers(node.endpoints());
     this.errors = shared.errors();
+    this.clients = shared.clients();
     this.fields = new RequestFields(machine);
     this.readErrors = refusal -> errors.of(refusal, requests::header);
     this.writeErrors = refusal -> errors.ofWrite(refusal, requests::header);

@@ -25,11 +25,13 @@ final class LeaseKeepAliveMethod extends DataMethod<LeaseKeepAliveRequest, Lease
         .lease(
             new LeaseRequest(lease, true, answerBy),
             call,
-            time ->
-                LeaseKeepAliveResponse.newBuilder()
-                    .setHeader(data.header())
-                    .setTtlMs(time.leftMillis())
-                    .build());
+            time -> {
+              data.clients.recent().renewed(call.guarded(), lease);
+              return LeaseKeepAliveResponse.newBuilder()
+                  .setHeader(data.header())
+                  .setTtlMs(time.leftMillis())
+                  .build();
+            });
   }
 
   @Override

@@ -219,7 +219,7 @@ final class PipelineStream implements StreamObserver<PipelineFrame> {
         long id,
         int requestBytes,
         BiConsumer<PipelineAnswer.Builder, T> setter) {
-      super(data.errors(), data.readErrors(), guarded.credentials());
+      super(data.errors(), data.readErrors(), guarded);
       this.method = method;
       this.id = id;
       this.requestBytes = requestBytes;

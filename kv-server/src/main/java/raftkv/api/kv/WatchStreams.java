@@ -54,8 +54,9 @@ final class WatchStreams {
 
   private void subscribe(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
     ClientWatch.Request watch = parse(request);
-    Stream stream = new Stream(request, responses);
-    Subscription subscription = registry.subscribe(GuardedCall.current().allowance(), stream);
+    Stream stream = new Stream(request, watch.selection().range(), responses);
+    Subscription subscription = registry.subscribe(stream.guarded.allowance(), stream);
+    stream.guarded.carry(subscription);
     responses.setOnCancelHandler(subscription::close);
     responses.setOnCloseHandler(subscription::close);
     if (request.getProgressIndex() > 0) {
@@ -64,7 +65,8 @@ final class WatchStreams {
     Refusal refusal =
         subscription.create(watch, Call.answerBy(requests.nowNanos()), stream).refusal();
     if (refusal != null) {
-      stream.ended(refusal);
+      stream.undeliverable(refusal);
+      data.errors().log().nameLargestClients();
     } else if (!request.getClusterId().isEmpty()) {
       endIfRolledBack(request.getFromIndex() - 1, subscription, stream);
     }
@@ -139,12 +141,14 @@ final class WatchStreams {
     private final String clusterId;
     private final boolean withPrevious;
     private final ServerCallStreamObserver<WatchResponse> responses;
-    private final Credentials credentials = GuardedCall.current().credentials();
+    private final GuardedCall<?, ?> guarded = GuardedCall.current();
+    private final KeyRange keys;
     private long sentThrough;
     private boolean closed;
     private Runnable onStarted = () -> {};
 
-    Stream(WatchRequest request, ServerCallStreamObserver<WatchResponse> responses) {
+    Stream(WatchRequest request, KeyRange keys, ServerCallStreamObserver<WatchResponse> responses) {
+      this.keys = keys;
       this.clusterId = request.getClusterId();
       this.withPrevious = request.getWithPrevious();
       this.responses = responses;
@@ -152,7 +156,7 @@ final class WatchStreams {
 
     @Override
     public Credentials credentials() {
-      return credentials;
+      return guarded.credentials();
     }
 
     @Override
@@ -209,11 +213,12 @@ final class WatchStreams {
 
     @Override
     public void compacted(long oldest) {
-      ended(new Rejection(Rejection.Reason.COMPACTED, oldest).answer(0).refusal());
+      undeliverable(new Rejection(Rejection.Reason.COMPACTED, oldest).answer(0).refusal());
     }
 
     @Override
     public void undeliverable(Refusal refusal) {
+      data.errors().log().refused(guarded, refusal, keys, 0);
       ended(refusal);
     }
 

@@ -10,10 +10,14 @@ public final class Version implements CommandLine.IVersionProvider {
     return new String[] {text()};
   }
 
-  public static String text() {
+  public static String number() {
     String version = Version.class.getPackage().getImplementationVersion();
+    return version == null ? "unpackaged" : version;
+  }
+
+  public static String text() {
     return "kv-cli "
-        + (version == null ? "unpackaged" : version)
+        + number()
         + " ("
         + BuildCommit.of(Version.class).map(commit -> "commit " + commit + ", ").orElse("")
         + "Java "
