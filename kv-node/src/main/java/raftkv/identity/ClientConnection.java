@@ -31,6 +31,9 @@ public final class ClientConnection {
   /** The last user that was verified on this connection; empty if none. */
   public String user = "";
 
+  /** Whether it has carried the calls of several users, as a proxy's may. */
+  public boolean hasSeveralUsers;
+
   /** The user agent of the last call; empty if none. */
   public String agent = "";
 

@@ -134,17 +134,21 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
     seen.agent = agent;
   }
 
-  /** The caller's name. Until its token is verified, it is its connection's last user. */
+  /** The caller's name. Until its token is verified, it has its connection's only user, if any. */
   ClientName name() {
-    noteUser();
-    return new ClientName(seen().user, client().host(), agent);
+    String user = noteUser();
+    boolean mayGuess = user.isEmpty() && !seen().hasSeveralUsers;
+    return new ClientName(mayGuess ? seen().user : user, client().host(), agent);
   }
 
-  private void noteUser() {
+  private String noteUser() {
     String user = credentials.subject().user();
-    if (!user.isEmpty()) {
-      seen().user = user;
+    ClientConnection seen = seen();
+    if (!user.isEmpty() && !user.equals(seen.user)) {
+      seen.hasSeveralUsers |= !seen.user.isEmpty();
+      seen.user = user;
     }
+    return user;
   }
 
   /** Lets operators see the watches of this call. */

@@ -190,6 +190,15 @@ public final class GuardedMethods extends HandlerRegistry {
         null);
   }
 
+  /** Records an HTTP request that was rejected before it became a call. */
+  public void rejected(
+      SocketAddress local, SocketAddress remote, String agent, String reason, String message) {
+    ClientConnection seen = node.connections().clientAt(local, remote);
+    if (seen != null) {
+      errors.log().rejected(seen, agent, reason, message);
+    }
+  }
+
   /** Also called on I/O threads. A new share is an empty object, which only the loop uses. */
   private Attributes connected(Attributes transport, @Nullable CallerIdentity caller) {
     SocketAddress remote = transport.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);

@@ -11,8 +11,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Refusal;
+import raftkv.identity.ClientConnection;
 import raftkv.ports.EventLoop;
 import raftkv.proto.kv.v1.ClientRow;
 import raftkv.service.activity.LogFields;
@@ -29,12 +31,12 @@ public final class RefusalLog {
   /** The reasons that are logged, with advice if their messages have none. */
   private static final Map<String, String> LOGGED =
       Map.ofEntries(
-          entry("KEY_TOO_LARGE", raisedBy("--key-size")),
-          entry("VALUE_TOO_LARGE", raisedBy("--value-size")),
-          entry("TOO_MANY_OPERATIONS", raisedBy("--txn-ops")),
-          entry("TOO_MANY_OPS", raisedBy("--txn-ops")),
-          entry("TOO_MANY_KEYS", raisedBy("--delete-keys") + " on the keys of a write"),
-          entry("LEASE_FULL", raisedBy("--lease-keys")),
+          entry("KEY_TOO_LARGE", setBy("--key-size", "64 KiB")),
+          entry("VALUE_TOO_LARGE", setBy("--value-size", "1.75 MiB")),
+          entry("TOO_MANY_OPERATIONS", setBy("--txn-ops", "65536")),
+          entry("TOO_MANY_OPS", ", or too deep nesting" + setBy("--txn-ops", "65536")),
+          entry("TOO_MANY_KEYS", setBy("--delete-keys", "1048576 keys per write")),
+          entry("LEASE_FULL", setBy("--lease-keys", "1048576")),
           entry("REQUEST_TOO_LARGE", ""),
           entry("MESSAGE_TOO_LARGE", ""),
           entry("ANSWER_TOO_LARGE", ""),
@@ -46,6 +48,9 @@ public final class RefusalLog {
           entry("OVERLOADED", ""),
           entry("NOT_PERMITTED", ""),
           entry("MALFORMED_MESSAGE", ""));
+
+  /** OVERLOADED stands for many limits. Its messages tell them apart, up to where this matches. */
+  private static final Pattern DETAILS = Pattern.compile("[0-9]| \\(");
 
   /** The refusals of one kind since its last line. */
   private static final class Unlogged {
@@ -70,8 +75,8 @@ public final class RefusalLog {
     this.log = log;
   }
 
-  private static String raisedBy(String option) {
-    return "; kv-cli limits " + option + " raises the limit";
+  private static String setBy(String option, String highest) {
+    return "; kv-cli limits " + option + " sets the limit, up to " + highest;
   }
 
   /** Ends the warm-up, whose refusals do not count. */
@@ -99,24 +104,39 @@ public final class RefusalLog {
     call.abort(error);
   }
 
+  /** Records an HTTP request that was rejected before it became a call. */
+  void rejected(ClientConnection seen, String agent, String reason, String message) {
+    ClientName client = new ClientName("", seen.client.host(), ClientName.agent(agent, ""));
+    record(seen, client, reason, message, () -> " method=HTTP" + client.logged(seen.client));
+  }
+
   private void record(
       GuardedCall<?, ?> call, String reason, String message, @Nullable KeyRange keys, long bytes) {
+    ClientName client = call.name();
+    Supplier<String> request =
+        () ->
+            (" method=" + call.getMethodDescriptor().getFullMethodName())
+                + (client.logged(call.client()) + " request_bytes=" + bytes + LogFields.keys(keys));
+    record(call.seen(), client, reason, message, request);
+  }
+
+  private void record(
+      ClientConnection seen,
+      ClientName client,
+      String reason,
+      String message,
+      Supplier<String> request) {
     if (!isStarted) {
       return;
     }
-    ClientName client = call.name();
-    call.seen().tally.countRefusal(reason, loop.nowNanos());
+    seen.tally.countRefusal(reason, loop.nowNanos());
     clients.recent().refused(client, reason);
-    String advice = LOGGED.get(reason);
-    if (advice != null) {
-      Supplier<String> text =
-          () ->
-              (reason + ": " + message + advice + ";")
-                  + (" method=" + call.getMethodDescriptor().getFullMethodName())
-                  + (client.logged(call.client()) + " request_bytes=" + bytes)
-                  + LogFields.keys(keys);
-      // OVERLOADED stands for many limits, which its messages tell apart.
-      count(reason.equals("OVERLOADED") ? message : reason, text, null);
+    String option = LOGGED.get(reason);
+    if (option != null) {
+      // A limit that no option sets has advice of its own.
+      String advice = message.contains("split it") ? "" : option;
+      String kind = reason.equals("OVERLOADED") ? DETAILS.split(message, 2)[0] : reason;
+      count(kind, () -> reason + ": " + message + advice + ";" + request.get(), null);
     }
   }
 

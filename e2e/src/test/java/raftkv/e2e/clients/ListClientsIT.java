@@ -76,12 +76,16 @@ class ListClientsIT extends WatchFixture {
     long lease = client.leases().grant(Duration.ofMinutes(5)).join().leaseId();
     var _ = waiter.getLockClient().lock(JetcdClient.bytes("job"), lease);
     post("/v3/lease/keepalive", "{\"ID\":\"" + lease + "\"}");
+    post("/v3/kv/put", "{secret");
+    cluster
+        .node(3)
+        .awaitLog("MALFORMED_MESSAGE: cannot parse the request; method=HTTP", "script/1");
     post("/v3/kv/put", "{\"key\":\"aw==\",\"lease\":\"1\"}");
 
     awaitRow("", "\\n127.0.0.1 +grpc-java-\\S+ +3 +5 +1 +0 +0 +- +k\\*\\n");
     awaitRow("", "grpc-go/\\S+ +\\d +1 +0 +0 +0 +- +app/\\*\\n");
     awaitRow("", "kv-client/\\d\\S+ grpc-java-netty/\\S+ +\\d+ +1 +0 +[1-9].* job/");
-    awaitRow("", "script/1 \\?quoted\\? +0 +0 +0 +1 +1 +LEASE_NOT_FOUND, \\d+ s ago");
+    awaitRow("", "script/1 \\?quoted\\? +0 +0 +0 +1 +2 +LEASE_NOT_FOUND, \\d+ s ago");
     awaitRow(" --connections", "\\n2 +127.0.0.1:\\d+ .* s +3 .*\\n2 +127.0.0.1:\\d+ .* s +2 ");
     awaitRow(" --watching app/color", "rows: 1\\n(?s).*grpc-go/\\S+ +current +app/\\*");
     awaitRow(" --lease " + lease + " -o json", "\"node\":3,.*\"agent\":\"script/1");

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import raftkv.api.Call;
 import raftkv.api.GuardedCall;
 import raftkv.api.ServiceMethods;
+import raftkv.errors.Refusal;
 import raftkv.proto.etcd.CompactionRequest;
 import raftkv.proto.etcd.CompactionResponse;
 import raftkv.proto.etcd.DeleteRangeRequest;
@@ -189,7 +190,13 @@ final class KvCalls implements KVGrpc.AsyncService, BindableService {
   private TxnBranches checked(TxnBranches branches, Call<?> call) {
     KvAnswer.Refused refused = TxnRules.refusalOf(branches, node.machine.requestLimits());
     if (refused != null) {
-      throw new Call.ContinuationException(() -> call.refuse(refused.refusal(), branches.span()));
+      // The log names the limit in force, which may be lower than the one checked here.
+      KvAnswer.Refused inForce = TxnRules.refusalOf(branches, node.machine.limits());
+      Refusal why =
+          inForce != null && inForce.refusal().reason() == refused.refusal().reason()
+              ? inForce.refusal()
+              : refused.refusal();
+      throw new Call.ContinuationException(() -> call.refuse(why, branches.span()));
     }
     return branches;
   }

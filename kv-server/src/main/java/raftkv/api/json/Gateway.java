@@ -1,9 +1,11 @@
 package raftkv.api.json;
 
 import io.grpc.Metadata;
+import io.grpc.netty.shaded.io.netty.channel.Channel;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.logging.log4j.LogManager;
 import org.apache.logging.log4j.Logger;
@@ -108,7 +110,14 @@ public final class Gateway implements HttpHandler {
 
   @Override
   public void reject(int status, String reason, Exchange exchange) {
-    JsonError.rejection(status, reason).send(exchange);
+    JsonError error = JsonError.rejection(status, reason);
+    Channel channel = exchange.channel();
+    // A parser's message may quote keys and values.
+    String message = status == 400 ? "cannot parse the request" : reason;
+    String name = Objects.requireNonNull(error.info()).getReason();
+    node.methods()
+        .rejected(channel.localAddress(), channel.remoteAddress(), exchange.agent, name, message);
+    error.send(exchange);
   }
 
   private void page(Request request, Exchange exchange) {

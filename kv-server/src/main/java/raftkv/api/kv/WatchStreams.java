@@ -1,5 +1,6 @@
 package raftkv.api.kv;
 
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import raftkv.api.ApiServer;
 import raftkv.api.Call;
@@ -48,7 +49,9 @@ final class WatchStreams {
     try {
       subscribe(request, responses);
     } catch (RuntimeException thrown) {
-      responses.onError(data.errors().ofFailure(thrown));
+      StatusRuntimeException error = data.errors().ofFailure(thrown);
+      data.errors().log().refused(GuardedCall.current(), error, request.getSerializedSize());
+      responses.onError(error);
     }
   }
 

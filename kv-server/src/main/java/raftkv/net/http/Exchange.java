@@ -18,6 +18,9 @@ public final class Exchange {
   private static final Content CRLF = Content.of("\r\n");
   private static final Content LAST_CHUNK = Content.of("0\r\n\r\n");
 
+  /** The request's user agent; empty if it has none. */
+  public final String agent;
+
   private final Channel channel;
   private final ResponseWriter writer;
   private final BooleanSupplier keepAlive;
@@ -50,6 +53,7 @@ public final class Exchange {
       LongSupplier wallMillis,
       @Nullable HttpRequest request,
       @Nullable RequestBody body) {
+    this.agent = request == null ? "" : request.headers().get("User-Agent", "");
     this.channel = channel;
     this.writer = writer;
     this.keepAlive = keepAlive;
