@@ -650,9 +650,8 @@
         <maven.shade.skip>true</maven.shade.skip>
         <exec.skip>true</exec.skip>
         <!-- Off: a constant lambda, TreeMap as a type that says its order, and formats whose codes are
-             documented as places in an enum. Also templates as named constants, and chains of instanceof:
-             a switch on types generates a class at its first use, which would slow each start. -->
-        <errorprone.flags>-XepExcludedPaths:.*/target/.*generated-sources/.* -Xep:UnnecessaryLambda:OFF -Xep:NonApiType:OFF -Xep:EnumOrdinal:OFF -Xep:InlineFormatString:OFF -Xep:IfChainToSwitch:OFF</errorprone.flags>
+             documented as places in an enum. Also templates as named constants. -->
+        <errorprone.flags>-XepExcludedPaths:.*/target/.*generated-sources/.* -Xep:UnnecessaryLambda:OFF -Xep:NonApiType:OFF -Xep:EnumOrdinal:OFF -Xep:InlineFormatString:OFF</errorprone.flags>
       </properties>
       <build>
         <directory>${project.basedir}/target/lint/target</directory>

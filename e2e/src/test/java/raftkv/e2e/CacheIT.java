@@ -377,7 +377,7 @@ class CacheIT {
 
     void verify(Writer writer, long lastIndex) throws InterruptedException {
       cache.awaitIndex(lastIndex, PATIENCE);
-      eventually("the last view").until(() -> views.get(views.size() - 1).index() >= lastIndex);
+      eventually("the last view").until(() -> views.getLast().index() >= lastIndex);
       Map<String, Stored> model = new HashMap<>();
       long modelIndex = 0;
       for (CacheView view : List.copyOf(views)) {

@@ -118,7 +118,7 @@ class LockCommandIT {
             .until(() -> client.count("job/", ReadMode.LINEARIZABLE).count() == 2);
         holder.destroyForcibly();
       }
-      awaitCommand(holders.get(holders.size() - 1), holders.size() - 1);
+      awaitCommand(holders.getLast(), holders.size() - 1);
     } finally {
       holders.forEach(Process::destroyForcibly);
     }

@@ -80,7 +80,7 @@ class OneAddressIT {
         writes = false;
         load.join();
 
-        assertThat(written.get(written.size() - 1).version()).isEqualTo(written.size());
+        assertThat(written.getLast().version()).isEqualTo(written.size());
         assertThat(changes(watch, written.size()))
             .isEqualTo(written.stream().map(PutResult::modIndex).toList());
       }
@@ -120,7 +120,7 @@ class OneAddressIT {
         .until(
             () -> {
               load.getNow(null); // Throws if a call has failed.
-              return written.size() > before ? written.get(written.size() - 1).by().nodeId() : id;
+              return written.size() > before ? written.getLast().by().nodeId() : id;
             },
             node -> node != id);
   }

@@ -92,7 +92,7 @@ class SnapshotStartTest {
           LogRecovery.recover(held, WalConfig.DEFAULT, ignored -> {}).entries().toList();
       KvStateMachine machine = KvStateMachine.empty();
       entries.forEach(machine::apply);
-      long term = entries.get(entries.size() - 1).term();
+      long term = entries.getLast().term();
       Bytes put =
           CommandCodec.encode(
               new Put(

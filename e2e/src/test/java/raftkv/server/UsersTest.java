@@ -319,7 +319,7 @@ class UsersTest {
 
   private static String lastLine(Path file) throws IOException {
     List<String> lines = Files.readAllLines(file);
-    return lines.get(lines.size() - 1);
+    return lines.getLast();
   }
 
   private static ApiClient.Stream started(ApiClient client, String method, String request) {

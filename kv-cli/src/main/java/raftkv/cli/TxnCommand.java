@@ -23,7 +23,6 @@ import raftkv.cli.common.options.RootCommand;
 import raftkv.cli.common.output.Json;
 import raftkv.cli.common.output.ResultPrinter;
 import raftkv.client.KeyRange;
-import raftkv.client.KvEntry;
 import raftkv.client.KvException;
 import raftkv.client.OperationResult;
 import raftkv.client.Txn;
@@ -111,40 +110,37 @@ final class TxnCommand implements Subcommand {
   /** Prints a result as the command of the same name does. */
   private static void print(
       ResultPrinter printer, TxnOperation operation, OperationResult result, long index) {
-    if (result instanceof OperationResult.Stored stored
-        && operation instanceof TxnOperation.Put put) {
-      String sentence = put.key() + " stored at index " + index + ", version " + stored.version();
-      printer.print(sentence, new Json());
-    } else if (result instanceof OperationResult.Deleted deleted) {
-      printer.print(deleted.count() + " keys deleted at index " + index, new Json());
-    } else if (result instanceof OperationResult.Found found
-        && operation instanceof TxnOperation.Read read) {
-      found.entries().forEach(entry -> printer.listed(entry, true));
-      if (read.content() == TxnOperation.Content.COUNT) {
-        printer.print(Long.toString(found.count()), new Json());
-      } else if (found.count() == 0 && read.keys() instanceof KeyRange.Key one) {
-        printer.note("key '" + one.key() + "' not found");
+    switch (result) {
+      case OperationResult.Stored stored when operation instanceof TxnOperation.Put put -> {
+        String sentence = put.key() + " stored at index " + index + ", version " + stored.version();
+        printer.print(sentence, new Json());
       }
+      case OperationResult.Deleted(long count, _) ->
+          printer.print(count + " keys deleted at index " + index, new Json());
+      case OperationResult.Found found when operation instanceof TxnOperation.Read read -> {
+        found.entries().forEach(entry -> printer.listed(entry, true));
+        if (read.content() == TxnOperation.Content.COUNT) {
+          printer.print(Long.toString(found.count()), new Json());
+        } else if (found.count() == 0 && read.keys() instanceof KeyRange.Key one) {
+          printer.note("key '" + one.key() + "' not found");
+        }
+      }
+      case OperationResult.Stored _, OperationResult.Found _, OperationResult.Branch _ -> {}
     }
   }
 
   private static Json json(OperationResult result) {
     Json json = new Json();
-    if (result instanceof OperationResult.Stored stored) {
-      return ResultPrinter.withLease(
-          json.with("create_index", stored.createIndex()).with("version", stored.version()),
-          stored.leaseId());
-    }
-    if (result instanceof OperationResult.Deleted deleted) {
-      return json.with("deleted", deleted.count());
-    }
-    if (result instanceof OperationResult.Found found) {
-      List<Json> entries = new ArrayList<>();
-      for (KvEntry entry : found.entries()) {
-        entries.add(ResultPrinter.entry(entry));
-      }
-      return json.with("count", found.count()).with("entries", entries);
-    }
-    return json;
+    return switch (result) {
+      case OperationResult.Stored stored ->
+          ResultPrinter.withLease(
+              json.with("create_index", stored.createIndex()).with("version", stored.version()),
+              stored.leaseId());
+      case OperationResult.Deleted(long count, _) -> json.with("deleted", count);
+      case OperationResult.Found found ->
+          json.with("count", found.count())
+              .with("entries", found.entries().stream().map(ResultPrinter::entry).toList());
+      case OperationResult.Branch _ -> json;
+    };
   }
 }

@@ -252,10 +252,9 @@ public final class Node {
     }
 
     void proceed() {
-      if (contents instanceof DirectoryRecovery.Damaged damaged) {
-        repair(damaged.log(), damaged.failure());
-      } else {
-        finish(((DirectoryRecovery.Intact) contents).log());
+      switch (contents) {
+        case DirectoryRecovery.Damaged damaged -> repair(damaged.log(), damaged.failure());
+        case DirectoryRecovery.Intact(_, var log) -> finish(log);
       }
     }
 

@@ -11,6 +11,7 @@ import raftkv.raft.Notice;
 /** The last changes of the leader, with what this node noticed first. Owned by the loop. */
 final class LeaderHistory {
   private static final int KEPT = 10;
+  private static final long NO_CAUSE = Long.MIN_VALUE;
 
   /** If the same leader still leads after this time, what was noticed has caused no election. */
   private static final long FALSE_ALARM_NANOS = 2_000_000_000L;
@@ -33,22 +34,16 @@ final class LeaderHistory {
 
   /** Notes why a new leader may be needed. */
   void noticed(Notice notice) {
-    long silenceNanos;
-    if (notice instanceof Notice.ElectionTimeout timeout) {
-      silenceNanos = timeout.silenceNanos();
-    } else if (notice instanceof Notice.LeaderLinkLost lost) {
-      silenceNanos = lost.silenceNanos();
-    } else if (notice instanceof Notice.QuorumLost lost) {
-      silenceNanos = lost.silenceNanos();
-    } else if (notice instanceof Notice.SteppedDown
-        || notice instanceof Notice.TransferStarted
-        || notice instanceof Notice.VoteGranted
-        || notice instanceof Notice.BecameCandidate) {
-      silenceNanos = 0;
-    } else {
-      return;
-    }
-    if (cause.isEmpty()) {
+    long silenceNanos =
+        switch (notice) {
+          case Notice.ElectionTimeout timeout -> timeout.silenceNanos();
+          case Notice.LeaderLinkLost lost -> lost.silenceNanos();
+          case Notice.QuorumLost lost -> lost.silenceNanos();
+          case Notice.SteppedDown _, Notice.TransferStarted _ -> 0;
+          case Notice.VoteGranted _, Notice.BecameCandidate _ -> 0;
+          default -> NO_CAUSE;
+        };
+    if (silenceNanos != NO_CAUSE && cause.isEmpty()) {
       cause = String.valueOf(NoticeText.of(notice, leader));
       sinceNanos = context.now() - silenceNanos;
     }

@@ -18,74 +18,59 @@ final class NoticeText {
 
   // Kept whole: a table from notice to text, one row each.
   /** Returns the line without node and term, or null if the notice is not logged. */
+  // Kept whole: one table, in which a missing notice fails to compile.
   static @Nullable String of(Notice notice, @Nullable NodeId knownLeader) {
-    if (notice instanceof Notice.ElectionTimeout timeout) {
-      return electionTimeout(timeout);
-    } else if (notice instanceof Notice.LeaderLinkLost lost) {
-      return linkLost(lost);
-    } else if (notice instanceof Notice.BecameCandidate became) {
-      return became.transfer()
-          ? leader(knownLeader) + " handed over leadership: became candidate in an election"
-          : "became candidate";
-    } else if (notice instanceof Notice.BecameLeader became) {
-      return "elected leader for term "
-          + became.term()
-          + " with votes of "
-          + TextFormat.list(became.votes());
-    } else if (notice instanceof Notice.FollowsLeader follows) {
-      return "following leader " + follows.leader() + " of term " + follows.term();
-    } else if (notice instanceof Notice.SteppedDown down) {
-      return "stepping down: saw term " + down.term() + " from " + down.seenFrom();
-    } else if (notice instanceof Notice.QuorumLost lost) {
-      return "stepping down: no majority has answered for "
-          + TextFormat.millis(lost.silenceNanos());
-    } else if (notice instanceof Notice.VoteGranted granted) {
-      return "voted for " + granted.candidate() + " in term " + granted.term();
-    } else if (notice instanceof Notice.LogTruncated cut) {
-      return "truncated log from index "
-          + cut.fromIndex()
-          + " to "
-          + cut.lastIndexBefore()
-          + ": it conflicts with the leader";
-    }
-    return ofMembership(notice);
-  }
-
-  private static @Nullable String ofMembership(Notice notice) {
-    if (notice instanceof Notice.DoesNotCount does) {
-      return "this node cannot vote yet: its data directory is new to the cluster, so it"
-          + " replicates, but does not count toward a quorum until the leader admits it"
-          + (" incarnation=" + does.own());
-    } else if (notice instanceof Notice.Counts counts) {
-      return "this node is a voting member incarnation=" + counts.own();
-    } else if (notice instanceof Notice.Superseded superseded) {
-      return "an older volume is in place: the data directory is outdated, and its incarnation "
-          + superseded.old()
-          + " was superseded; rejoining as "
-          + superseded.drawn();
-    } else if (notice instanceof Notice.Admitting admitting) {
-      return "admitting member "
-          + admitting.node()
-          + " with incarnation "
-          + admitting.incarnation()
-          + ": it has caught up";
-    } else if (notice instanceof Notice.EntriesLost lost) {
-      return entriesLost(lost);
-    } else if (notice instanceof Notice.MajorityLost lost) {
-      return "no leader can ever be elected: members "
-          + TextFormat.list(lost.lost())
-          + " have lost their data, and the rest are not a quorum; remount their data directories,"
-          + " or rebuild the cluster with kv-server restore";
-    } else if (notice instanceof Notice.ClusterFormed formed) {
-      return "cluster formed with id " + formed.clusterId();
-    } else if (notice instanceof Notice.TransferStarted started) {
-      return "transferring leadership to " + started.target();
-    } else if (notice instanceof Notice.TransferSent sent) {
-      return "asked " + sent.target() + " to take over leadership";
-    } else if (notice instanceof Notice.TransferFailed failed) {
-      return "leadership transfer failed: " + failed.target() + " did not take over in time";
-    }
-    return null;
+    return switch (notice) {
+      case Notice.ElectionTimeout timeout -> electionTimeout(timeout);
+      case Notice.LeaderLinkLost lost -> linkLost(lost);
+      case Notice.BecameCandidate(_, boolean transfer) ->
+          transfer
+              ? leader(knownLeader) + " handed over leadership: became candidate in an election"
+              : "became candidate";
+      case Notice.BecameLeader became ->
+          "elected leader for term "
+              + became.term()
+              + " with votes of "
+              + TextFormat.list(became.votes());
+      case Notice.FollowsLeader follows ->
+          "following leader " + follows.leader() + " of term " + follows.term();
+      case Notice.SteppedDown down ->
+          "stepping down: saw term " + down.term() + " from " + down.seenFrom();
+      case Notice.QuorumLost(_, long silenceNanos) ->
+          "stepping down: no majority has answered for " + TextFormat.millis(silenceNanos);
+      case Notice.VoteGranted granted ->
+          "voted for " + granted.candidate() + " in term " + granted.term();
+      case Notice.LogTruncated(long fromIndex, long lastIndexBefore) ->
+          "truncated log from index "
+              + fromIndex
+              + " to "
+              + lastIndexBefore
+              + ": it conflicts with the leader";
+      case Notice.DoesNotCount(var own) ->
+          "this node cannot vote yet: its data directory is new to the cluster, so it"
+              + " replicates, but does not count toward a quorum until the leader admits it"
+              + (" incarnation=" + own);
+      case Notice.Counts(var own) -> "this node is a voting member incarnation=" + own;
+      case Notice.Superseded(var old, var drawn) ->
+          "an older volume is in place: the data directory is outdated, and its incarnation "
+              + old
+              + " was superseded; rejoining as "
+              + drawn;
+      case Notice.Admitting(var node, var incarnation) ->
+          "admitting member " + node + " with incarnation " + incarnation + ": it has caught up";
+      case Notice.EntriesLost lost -> entriesLost(lost);
+      case Notice.MajorityLost lost ->
+          "no leader can ever be elected: members "
+              + TextFormat.list(lost.lost())
+              + " have lost their data, and the rest are not a quorum; remount their data directories,"
+              + " or rebuild the cluster with kv-server restore";
+      case Notice.ClusterFormed(var clusterId) -> "cluster formed with id " + clusterId;
+      case Notice.TransferStarted(var target) -> "transferring leadership to " + target;
+      case Notice.TransferSent(var target) -> "asked " + target + " to take over leadership";
+      case Notice.TransferFailed(var target) ->
+          "leadership transfer failed: " + target + " did not take over in time";
+      case Notice.BecamePreCandidate _, Notice.WaitingForMembers _, Notice.Removed _ -> null;
+    };
   }
 
   /**

@@ -46,7 +46,7 @@ public enum FormatLevel {
    * number first, and must not store or send the result in its place.
    */
   public static FormatLevel of(int number) {
-    return BY_NUMBER[Math.max(1, Math.min(number, BY_NUMBER.length)) - 1];
+    return BY_NUMBER[Math.clamp(number, 1, BY_NUMBER.length) - 1];
   }
 
   @SuppressWarnings("EnumOrdinal") // levels are only ever appended

@@ -196,7 +196,7 @@ public final class MemoryPlan {
    * or for the rest of an HTTP body. It holds at least two of the largest.
    */
   public static int requestQueue(long heapBytes) {
-    return (int) Math.max(8 << 20, Math.min(32 << 20, heapBytes / 16));
+    return Math.clamp(heapBytes / 16, 8 << 20, 32 << 20);
   }
 
   /** The results of the writes that a leader has in flight. */

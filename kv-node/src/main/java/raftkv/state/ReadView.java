@@ -214,9 +214,12 @@ public final class ReadView {
     List<TxnResult> results = new ArrayList<>();
     for (TxnStep step : holds ? branches.then() : branches.otherwise()) {
       results.add(
-          step instanceof TxnStep.Nested nested
-              ? transaction(nested.branches())
-              : read((TxnStep.Read) step));
+          switch (step) {
+            case TxnStep.Nested(var nested) -> transaction(nested);
+            case TxnStep.Read read -> read(read);
+            case TxnStep.Store _, TxnStep.Remove _ ->
+                throw new IllegalStateException("a read-only transaction cannot write");
+          });
     }
     return new TxnResult.Branch(holds, results);
   }

@@ -52,12 +52,11 @@ public final class WriteCounts {
   }
 
   private void add(TxnResult result) {
-    if (result instanceof TxnResult.Stored) {
-      puts++;
-    } else if (result instanceof TxnResult.Removed) {
-      deletes++;
-    } else if (result instanceof TxnResult.Branch branch) {
-      branch.results().forEach(this::add);
+    switch (result) {
+      case TxnResult.Stored _ -> puts++;
+      case TxnResult.Removed _ -> deletes++;
+      case TxnResult.Branch(_, var results) -> results.forEach(this::add);
+      case TxnResult.Found _ -> {}
     }
   }
 }

@@ -115,8 +115,7 @@ final class RepairSourcesTest extends MemberCluster {
   }
 
   private static LogFragments without(List<LogEntry> log, Predicate<LogEntry> lost) {
-    HardState hardState =
-        new HardState(log.get(log.size() - 1).term(), null, new Incarnation(7, 7), true);
+    HardState hardState = new HardState(log.getLast().term(), null, new Incarnation(7, 7), true);
     List<LogEntry> intact = log.stream().filter(lost.negate()).toList();
     return MemoryFragments.of(LogPosition.ZERO, intact, List.of(), hardState, false, 0);
   }

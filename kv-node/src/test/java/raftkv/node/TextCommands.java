@@ -67,14 +67,12 @@ final class TextCommands {
   static Optional<String> describe(LogEntry entry) {
     KvCommand command =
         entry.kind() == EntryKind.COMMAND ? CommandCodec.decode(entry.body()) : null;
-    if (command instanceof Put put) {
-      return Optional.of(text(put.key()) + "=" + text(put.value().bytes()));
-    } else if (command instanceof Delete delete) {
-      return Optional.of(text(delete.key()) + "=");
-    } else if (command instanceof RaiseLevel raise) {
-      return Optional.of("level=" + raise.level());
-    }
-    return Optional.empty();
+    return switch (command) {
+      case Put put -> Optional.of(text(put.key()) + "=" + text(put.value().bytes()));
+      case Delete delete -> Optional.of(text(delete.key()) + "=");
+      case RaiseLevel raise -> Optional.of("level=" + raise.level());
+      case null, default -> Optional.empty();
+    };
   }
 
   static String text(Bytes bytes) {

@@ -30,7 +30,7 @@ public final class MemoryFragments implements LogFragments.Store {
     store.add(doubtful);
     return new LogFragments(
         base,
-        entries.get(entries.size() - 1).position(),
+        entries.getLast().position(),
         spans(entries),
         spans(entries),
         spans(doubtful),

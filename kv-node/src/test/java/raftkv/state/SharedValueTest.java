@@ -108,7 +108,7 @@ class SharedValueTest {
   }
 
   private Bytes lastEntry() {
-    return log.entries.get(log.entries.size() - 1).encoded();
+    return log.entries.getLast().encoded();
   }
 
   private static KvEntry entryOf(KvStateMachine machine, String key) {

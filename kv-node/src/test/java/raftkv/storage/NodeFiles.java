@@ -141,11 +141,10 @@ public final class NodeFiles implements LogStore.Listener, WalTimer {
   /** Reads a directory as a node without peers does: damage is a {@link StorageFailure}. */
   public static DirectoryRecovery.Intact intact(
       DataDirectory directory, WalConfig config, KvStateMachine state, Consumer<String> warnings) {
-    DirectoryRecovery contents = DirectoryRecovery.read(directory, config, state, warnings);
-    if (contents instanceof DirectoryRecovery.Damaged damaged) {
-      throw damaged.failure();
-    }
-    return (DirectoryRecovery.Intact) contents;
+    return switch (DirectoryRecovery.read(directory, config, state, warnings)) {
+      case DirectoryRecovery.Intact intact -> intact;
+      case DirectoryRecovery.Damaged damaged -> throw damaged.failure();
+    };
   }
 
   private void writeAll(Disk disk) {

@@ -68,7 +68,7 @@ public final class PowerCutOutcomes {
       writes.merge(loose.get(i).fromLast(), 1L << i, (a, b) -> a | b);
     }
     List<Long> earlier = new ArrayList<>(writes.values());
-    long last = earlier.remove(earlier.size() - 1);
+    long last = earlier.removeLast();
     List<Long> choices = new ArrayList<>();
     for (long chosen : wholes(earlier)) {
       for (long cut : cuts(Long.bitCount(last))) {

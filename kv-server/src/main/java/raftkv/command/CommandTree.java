@@ -77,15 +77,15 @@ public final class CommandTree {
 
   /** Describes a mistake in one line. */
   public static String describe(CommandLine.ParameterException mistake) {
-    if (mistake instanceof CommandLine.UnmatchedArgumentException unknown
-        && !unknown.getUnmatched().isEmpty()) {
-      return unexpected(unknown.getUnmatched().get(0), mistake.getCommandLine());
-    } else if (mistake instanceof CommandLine.OverwrittenOptionException twice) {
-      return nameOf(twice.getOverwritten()) + " is given twice";
-    } else if (mistake instanceof CommandLine.MissingParameterException missing) {
-      return nameOf(missing.getMissing().get(0)) + " needs a value";
-    }
-    return String.valueOf(mistake.getMessage()).lines().findFirst().orElse("");
+    return switch (mistake) {
+      case CommandLine.UnmatchedArgumentException unknown when !unknown.getUnmatched().isEmpty() ->
+          unexpected(unknown.getUnmatched().get(0), mistake.getCommandLine());
+      case CommandLine.OverwrittenOptionException twice ->
+          nameOf(twice.getOverwritten()) + " is given twice";
+      case CommandLine.MissingParameterException missing ->
+          nameOf(missing.getMissing().get(0)) + " needs a value";
+      default -> String.valueOf(mistake.getMessage()).lines().findFirst().orElse("");
+    };
   }
 
   private static String nameOf(ArgSpec argument) {

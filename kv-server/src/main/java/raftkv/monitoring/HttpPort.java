@@ -15,6 +15,7 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
 import java.util.LinkedHashSet;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -45,7 +46,7 @@ public final class HttpPort implements AutoCloseable {
           1, new DefaultThreadFactory("kv-http-port", true), NioIoHandler.newFactory());
 
   /** Oldest first. Owned by the port's thread. */
-  private final Set<Channel> connections = new LinkedHashSet<>();
+  private final SequencedSet<Channel> connections = new LinkedHashSet<>();
 
   private final RequestCheck check;
   private final HttpServer http;
@@ -149,7 +150,7 @@ public final class HttpPort implements AutoCloseable {
 
   private void limit(Channel connection) {
     while (connections.size() >= maxConnections) {
-      disconnect(connections.iterator().next());
+      disconnect(connections.getFirst());
     }
     connections.add(connection);
     Future<?> timeout =

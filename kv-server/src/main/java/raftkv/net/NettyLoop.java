@@ -213,7 +213,7 @@ public final class NettyLoop implements AutoCloseable {
 
   /** The number of the client port's I/O threads. The other cores are for the loop and workers. */
   static int ioThreads() {
-    return Math.max(1, Math.min(Runtime.getRuntime().availableProcessors() / 2, MAX_IO_THREADS));
+    return Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, MAX_IO_THREADS);
   }
 
   /** Creates the client port's I/O threads, which are named with this prefix. Called once. */

@@ -32,25 +32,24 @@ final class FetchLogCodec {
 
   static FetchLogResponse write(LogQuestion question, LogPage page) {
     FetchLogResponse.Builder response = FetchLogResponse.newBuilder();
-    if (page instanceof LogPage.Entries some) {
-      FetchLogResponse.Text.Builder text =
-          FetchLogResponse.Text.newBuilder()
-              .setAnchor(position(question.anchor()))
-              .setNextIndex(some.nextIndex());
-      for (LogEntry entry : some.entries()) {
-        text.addEntries(WireBytes.wrap(entry.encoded()));
+    return switch (page) {
+      case LogPage.Entries(var entries, long nextIndex) -> {
+        FetchLogResponse.Text.Builder text =
+            FetchLogResponse.Text.newBuilder()
+                .setAnchor(position(question.anchor()))
+                .setNextIndex(nextIndex);
+        for (LogEntry entry : entries) {
+          text.addEntries(WireBytes.wrap(entry.encoded()));
+        }
+        yield response.setText(text).build();
       }
-      return response.setText(text).build();
-    } else if (page instanceof LogPage.NoAnchor) {
-      return response.setNoAnchor(FetchLogResponse.NoAnchor.getDefaultInstance()).build();
-    } else if (page instanceof LogPage.Compacted compacted) {
-      return response.setCompacted(compacted(compacted.snapshot())).build();
-    } else if (page instanceof LogPage.Unanswered unanswered) {
-      return response
-          .setNotReady(FetchLogResponse.NotReady.newBuilder().setDetail(unanswered.reason()))
-          .build();
-    }
-    throw new IllegalArgumentException("no message for " + page.getClass());
+      case LogPage.NoAnchor _ ->
+          response.setNoAnchor(FetchLogResponse.NoAnchor.getDefaultInstance()).build();
+      case LogPage.Compacted compacted ->
+          response.setCompacted(compacted(compacted.snapshot())).build();
+      case LogPage.Unanswered(String reason) ->
+          response.setNotReady(FetchLogResponse.NotReady.newBuilder().setDetail(reason)).build();
+    };
   }
 
   private static FetchLogResponse.Compacted compacted(raftkv.raft.@Nullable LogPosition snapshot) {

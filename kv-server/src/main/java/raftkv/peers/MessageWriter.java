@@ -34,57 +34,36 @@ final class MessageWriter {
 
   static ExchangeRequest frame(PeerMessage message) {
     ExchangeRequest.Builder frame = ExchangeRequest.newBuilder();
-    if (message instanceof PeerMessage.Core core) {
-      CoreMessage.Builder fields =
-          CoreMessage.newBuilder()
-              .setTerm(core.envelope().term())
-              .setVoterReady(core.isVoterReady());
-      return frame.setCore(core(fields, core.envelope().message())).build();
-    }
-    if (message instanceof PeerMessage.Digest digest) {
-      return frame
-          .setDigest(
-              Digest.newBuilder()
-                  .setIndex(digest.index())
-                  .setHash(WireBytes.of(digest.hash().high(), digest.hash().low())))
-          .build();
-    }
-    if (message instanceof PeerMessage.DigestWanted wanted) {
-      return frame.setDigestWanted(DigestWanted.newBuilder().setIndex(wanted.index())).build();
-    }
-    if (message instanceof PeerMessage.LeaseAsked asked) {
-      return frame.setLeaseAsked(leaseAsked(asked)).build();
-    }
-    if (message instanceof PeerMessage.LeaseAnswer answer) {
-      return frame.setLeaseAnswer(leaseAnswer(answer)).build();
-    }
-    if (message instanceof PeerMessage.ValueRequest request) {
-      return frame.setValueRequest(ValueCodec.encode(request)).build();
-    }
-    if (message instanceof PeerMessage.ValueResponse response) {
-      return frame.setValueResponse(ValueCodec.encode(response)).build();
-    }
-    if (message instanceof PeerMessage.SnapshotWanted wanted) {
-      return frame
-          .setSnapshotWanted(SnapshotWanted.newBuilder().setMinIndex(wanted.minIndex()))
-          .build();
-    }
-    return tableFrame(message);
-  }
-
-  private static ExchangeRequest tableFrame(PeerMessage message) {
-    ExchangeRequest.Builder frame = ExchangeRequest.newBuilder();
-    if (message instanceof PeerMessage.DroppedDeletes deletes) {
-      return frame
-          .setDroppedDeletes(DroppedDeletes.newBuilder().setTable(WireBytes.wrap(deletes.table())))
-          .build();
-    }
-    if (message instanceof PeerMessage.TokensInUse tokens) {
-      return frame
-          .setTokensInUse(TokensInUse.newBuilder().setTable(WireBytes.wrap(tokens.table())))
-          .build();
-    }
-    throw new IllegalArgumentException("no frame for " + message.getClass());
+    return switch (message) {
+      case PeerMessage.Core(var envelope, boolean isVoterReady) -> {
+        CoreMessage.Builder fields =
+            CoreMessage.newBuilder().setTerm(envelope.term()).setVoterReady(isVoterReady);
+        yield frame.setCore(core(fields, envelope.message())).build();
+      }
+      case PeerMessage.Digest(long index, var hash) ->
+          frame
+              .setDigest(
+                  Digest.newBuilder()
+                      .setIndex(index)
+                      .setHash(WireBytes.of(hash.high(), hash.low())))
+              .build();
+      case PeerMessage.DigestWanted(long index) ->
+          frame.setDigestWanted(DigestWanted.newBuilder().setIndex(index)).build();
+      case PeerMessage.LeaseAsked asked -> frame.setLeaseAsked(leaseAsked(asked)).build();
+      case PeerMessage.LeaseAnswer answer -> frame.setLeaseAnswer(leaseAnswer(answer)).build();
+      case PeerMessage.ValueRequest request ->
+          frame.setValueRequest(ValueCodec.encode(request)).build();
+      case PeerMessage.ValueResponse response ->
+          frame.setValueResponse(ValueCodec.encode(response)).build();
+      case PeerMessage.SnapshotWanted(long minIndex) ->
+          frame.setSnapshotWanted(SnapshotWanted.newBuilder().setMinIndex(minIndex)).build();
+      case PeerMessage.TokensInUse(var table) ->
+          frame.setTokensInUse(TokensInUse.newBuilder().setTable(WireBytes.wrap(table))).build();
+      case PeerMessage.DroppedDeletes(var table) ->
+          frame
+              .setDroppedDeletes(DroppedDeletes.newBuilder().setTable(WireBytes.wrap(table)))
+              .build();
+    };
   }
 
   private static LeaseAsked.Builder leaseAsked(PeerMessage.LeaseAsked asked) {
@@ -104,34 +83,21 @@ final class MessageWriter {
 
   // A table with a line for each kind of message.
   private static CoreMessage core(CoreMessage.Builder core, RaftMessage message) {
-    if (message instanceof RaftMessage.AppendEntries append) {
-      return core.setAppendEntries(append(append)).build();
-    }
-    if (message instanceof RaftMessage.AppendEntriesReply reply) {
-      return core.setAppendEntriesReply(appendReply(reply)).build();
-    }
-    if (message instanceof RaftMessage.PreVote preVote) {
-      return core.setPreVote(preVote(preVote)).build();
-    }
-    if (message instanceof RaftMessage.PreVoteReply reply) {
-      return core.setPreVoteReply(preVoteReply(reply)).build();
-    }
-    if (message instanceof RaftMessage.RequestVote vote) {
-      return core.setRequestVote(requestVote(vote)).build();
-    }
-    if (message instanceof RaftMessage.RequestVoteReply reply) {
-      return core.setRequestVoteReply(requestVoteReply(reply)).build();
-    }
-    if (message instanceof RaftMessage.TimeoutNow now) {
-      return core.setTimeoutNow(TimeoutNow.newBuilder().setLastIndex(now.lastIndex())).build();
-    }
-    if (message instanceof RaftMessage.ReadIndex read) {
-      return core.setReadIndex(readIndex(read)).build();
-    }
-    if (message instanceof RaftMessage.ReadIndexReply reply) {
-      return core.setReadIndexReply(readIndexReply(reply)).build();
-    }
-    throw new IllegalArgumentException("no frame for " + message.getClass());
+    return switch (message) {
+      case RaftMessage.AppendEntries append -> core.setAppendEntries(append(append)).build();
+      case RaftMessage.AppendEntriesReply reply ->
+          core.setAppendEntriesReply(appendReply(reply)).build();
+      case RaftMessage.PreVote preVote -> core.setPreVote(preVote(preVote)).build();
+      case RaftMessage.PreVoteReply reply -> core.setPreVoteReply(preVoteReply(reply)).build();
+      case RaftMessage.RequestVote vote -> core.setRequestVote(requestVote(vote)).build();
+      case RaftMessage.RequestVoteReply reply ->
+          core.setRequestVoteReply(requestVoteReply(reply)).build();
+      case RaftMessage.TimeoutNow(long lastIndex) ->
+          core.setTimeoutNow(TimeoutNow.newBuilder().setLastIndex(lastIndex)).build();
+      case RaftMessage.ReadIndex read -> core.setReadIndex(readIndex(read)).build();
+      case RaftMessage.ReadIndexReply reply ->
+          core.setReadIndexReply(readIndexReply(reply)).build();
+    };
   }
 
   private static AppendEntries append(RaftMessage.AppendEntries append) {

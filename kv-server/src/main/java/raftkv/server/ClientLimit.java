@@ -143,7 +143,7 @@ final class ClientLimit {
     long idle = MemoryPlan.connections(heapBytes, stateBytes) / bytesPerClient;
     // The margin keeps a state that changes a little from closing connections again and again.
     long clients = Math.min(idle, mostClients() * 8 / 9);
-    return (int) Math.max(1, Math.min(Integer.MAX_VALUE, clients));
+    return Math.clamp(clients, 1, Integer.MAX_VALUE);
   }
 
   /** The number of clients above which the newest are sent away. */

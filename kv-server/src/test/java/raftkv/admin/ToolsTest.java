@@ -50,7 +50,7 @@ final class ToolsTest {
     directory = temporary.resolve("node1");
     NodeFiles.write(FileDisk.open(directory), NodeFiles.Shape.TINY);
     List<Path> snapshots = files("snapshot-");
-    snapshot = snapshots.get(snapshots.size() - 1);
+    snapshot = snapshots.getLast();
   }
 
   @Test
@@ -86,7 +86,7 @@ final class ToolsTest {
     assertThat(run.out).filteredOn(line -> line.contains(" session client=client")).hasSize(3);
     assertThat(run.out).filteredOn(line -> line.contains(" answer seqNum=")).hasSize(32);
     assertThat(run.out).anyMatch(line -> line.contains(" chunk number=1 "));
-    assertThat(run.out.get(run.out.size() - 1)).contains(" verified bytes=").contains(" hash=");
+    assertThat(run.out.getLast()).contains(" verified bytes=").contains(" hash=");
   }
 
   @Test
@@ -98,7 +98,7 @@ final class ToolsTest {
     assertThat(run.out)
         .anyMatch(line -> line.contains(" log base=0@0 entries=50 commit=50 term=3 votedFor=2 "))
         .anyMatch(line -> line.contains(" state applied=50 keys=7 sessions=3 hash="));
-    assertThat(run.out.get(run.out.size() - 1)).isEqualTo(".:0 result faults=0 intact");
+    assertThat(run.out.getLast()).isEqualTo(".:0 result faults=0 intact");
   }
 
   @Test
@@ -123,7 +123,7 @@ final class ToolsTest {
             snapshot.getFileName() + ":118 DAMAGE at offset 118: checksum mismatch in chunk 1");
     assertThat(all.code).isEqualTo(ExitCode.DAMAGED);
     assertThat(all.faults()).hasSize(2).last().asString().contains(FIRST, "offset " + record);
-    assertThat(all.out.get(all.out.size() - 1)).contains("faults=2 not intact");
+    assertThat(all.out.getLast()).contains("faults=2 not intact");
   }
 
   @Test

@@ -128,7 +128,7 @@ class BackupStreamTest {
     client.start(100);
 
     BackupResponse first = client.messages.get(0);
-    BackupResponse last = client.messages.get(client.messages.size() - 1);
+    BackupResponse last = client.messages.getLast();
     ByteString data =
         client.messages.stream()
             .map(BackupResponse::getData)

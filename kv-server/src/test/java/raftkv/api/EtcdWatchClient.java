@@ -71,7 +71,7 @@ final class EtcdWatchClient extends ClientCall.Listener<WatchResponse> {
   }
 
   WatchResponse last() {
-    return messages.get(messages.size() - 1);
+    return messages.getLast();
   }
 
   @Override

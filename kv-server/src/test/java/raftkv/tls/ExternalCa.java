@@ -195,7 +195,7 @@ public final class ExternalCa {
   private Issued issue(KeyPair holder, Template template) {
     List<X509Certificate> issued = new ArrayList<>(chain.subList(0, chain.size() - 1));
     issued.add(0, sign(template, holder));
-    return new Issued(holder.getPrivate(), issued, chain.get(chain.size() - 1));
+    return new Issued(holder.getPrivate(), issued, chain.getLast());
   }
 
   private static byte[] name(String typed) {

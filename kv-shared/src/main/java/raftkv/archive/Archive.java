@@ -220,12 +220,12 @@ public final class Archive {
 
   /** The last index that can be restored; 0 if there is none. */
   public long endIndex() {
-    return chains.isEmpty() ? 0 : chains.get(chains.size() - 1).lastIndex();
+    return chains.isEmpty() ? 0 : chains.getLast().lastIndex();
   }
 
   /** The highest index that the cluster is known to have reached, even if it is not restorable. */
   public long highestIndex() {
-    long highest = Math.max(endIndex(), log.isEmpty() ? 0 : log.get(log.size() - 1).lastIndex());
+    long highest = Math.max(endIndex(), log.isEmpty() ? 0 : log.getLast().lastIndex());
     return files.unusable.stream().mapToLong(FileName::lastIndex).reduce(highest, Math::max);
   }
 
@@ -251,7 +251,7 @@ public final class Archive {
   /** The last mark with a time in the last range; null if it has none. */
   public @Nullable Mark lastMark() throws IOException {
     List<Chain> starts = rangeChains();
-    return starts.isEmpty() ? null : lastMarkOf(starts.get(starts.size() - 1));
+    return starts.isEmpty() ? null : lastMarkOf(starts.getLast());
   }
 
   /** Finds the marks around a Unix time. Their indexes need not be restorable. */
@@ -273,10 +273,10 @@ public final class Archive {
   }
 
   private void addToLog(Segment segment) {
-    Segment last = log.isEmpty() ? null : log.get(log.size() - 1);
+    Segment last = log.isEmpty() ? null : log.getLast();
     if (last == null || segment.lastIndex() > last.lastIndex()) {
       if (last != null && last.firstIndex() == segment.firstIndex()) {
-        log.remove(log.size() - 1);
+        log.removeLast();
       }
       log.add(segment);
     }
@@ -312,7 +312,7 @@ public final class Archive {
   }
 
   private long newestBaseIndex() {
-    return chains.get(chains.size() - 1).base().index();
+    return chains.getLast().base().index();
   }
 
   private @Nullable Mark firstMarkOf(Chain chain) throws IOException {
@@ -351,7 +351,7 @@ public final class Archive {
         previous = segment.path();
       }
     }
-    Base newest = chains.get(chains.size() - 1).base();
+    Base newest = chains.getLast().base();
     if (newest.index() > end) {
       report(
           Problem.Kind.NOTE,

@@ -105,7 +105,7 @@ public final class ArchiveWriter implements AutoCloseable {
   public Segment append(String clusterId, boolean startsLog, List<Block> blocks)
       throws IOException {
     long first = blocks.get(0).previousIndex() + 1;
-    long last = blocks.get(blocks.size() - 1).mark().index();
+    long last = blocks.getLast().mark().index();
     if (last < first) {
       throw new IllegalArgumentException("a segment needs an entry");
     }
@@ -226,7 +226,7 @@ public final class ArchiveWriter implements AutoCloseable {
     List<Segment> run = new ArrayList<>();
     long bytes = 0;
     for (Segment segment : archive.log()) {
-      if (!run.isEmpty() && run.get(run.size() - 1).lastIndex() + 1 != segment.firstIndex()) {
+      if (!run.isEmpty() && run.getLast().lastIndex() + 1 != segment.firstIndex()) {
         if (run.size() > 1 && segment.startsLog()) {
           mergeRun(run);
         }

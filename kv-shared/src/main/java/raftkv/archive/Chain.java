@@ -23,7 +23,7 @@ public record Chain(Base base, List<Segment> segments) {
 
   /** The last index that can be restored from this base. */
   public long lastIndex() {
-    return segments.isEmpty() ? base.index() : segments.get(segments.size() - 1).lastIndex();
+    return segments.isEmpty() ? base.index() : segments.getLast().lastIndex();
   }
 
   /** The size of the segments. */

@@ -183,7 +183,7 @@ public record Segment(
   /** Describes a file with the blocks of consecutive segments. */
   static Segment spanning(List<Segment> run, boolean merged) {
     Segment head = run.get(0);
-    long last = run.get(run.size() - 1).lastIndex;
+    long last = run.getLast().lastIndex;
     long size = HEADER_BYTES + run.stream().mapToLong(each -> each.sizeBytes - HEADER_BYTES).sum();
     Path path = head.path.resolveSibling(FileName.ofSegment(head.firstIndex, last).toString());
     return new Segment(path, head.clusterId, head.firstIndex, last, size, head.startsLog, merged);

@@ -276,7 +276,7 @@ public final class Contents {
           .orElse(null);
     }
     long end = archiveIndex();
-    SingleBackup last = backups.get(backups.size() - 1);
+    SingleBackup last = backups.getLast();
     boolean mayBeRolledBack = (last.index() < end || !last.isRead()) && last.beganAfter(archived);
     return mayBeRolledBack ? last : newest.index() > end ? newest : null;
   }

@@ -154,7 +154,7 @@ public final class Html {
   /** Adds a decorative bar that is filled to a fraction between 0 and 1. */
   public Html bar(double fraction, Tone tone) {
     // Any usage at all shows as a sliver.
-    double percent = fraction > 0 ? Math.max(1, Math.min(100, 100 * fraction)) : 0;
+    double percent = fraction > 0 ? Math.clamp(100 * fraction, 1, 100) : 0;
     String width = String.format(Locale.ROOT, "%.1f%%", percent);
     open("svg", "bar " + tone.style(), "aria-hidden", "true");
     return add("rect", "", "", "width", width, "height", "100%").end();

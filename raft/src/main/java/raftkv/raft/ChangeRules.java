@@ -77,17 +77,16 @@ final class ChangeRules {
   /** Whether the request asks for what is already so. That makes it safe to repeat. */
   private boolean isSatisfied(MemberChange change) {
     NodeId id = change.node();
-    if (change instanceof MemberChange.Add add) {
-      boolean roleFits = !add.byOperator() || add.replica() == membership.isReplica(id);
-      return isAt(id, add.address()) && roleFits;
-    } else if (change instanceof MemberChange.Replace replace) {
-      return isAt(id, replace.address());
-    } else if (change instanceof MemberChange.Update update) {
-      return isAt(id, update.address());
-    } else if (change instanceof MemberChange.Remove) {
-      return membership.removedAt(id) > 0;
-    }
-    return membership.isMember(id) && !membership.isReplica(id);
+    return switch (change) {
+      case MemberChange.Add add -> {
+        boolean roleFits = !add.byOperator() || add.replica() == membership.isReplica(id);
+        yield isAt(id, add.address()) && roleFits;
+      }
+      case MemberChange.Replace(_, String address) -> isAt(id, address);
+      case MemberChange.Update(_, String address) -> isAt(id, address);
+      case MemberChange.Remove _ -> membership.removedAt(id) > 0;
+      case MemberChange.Promote _ -> membership.isMember(id) && !membership.isReplica(id);
+    };
   }
 
   /**

@@ -78,7 +78,7 @@ final class ElectionTimer {
   /** Records that this node votes, for itself or another. The paper has no backoff. */
   void onVote() {
     if (++votes > VOTES_WITHOUT_BACKOFF && config.elections().preVote()) {
-      backoffNanos = Math.min(MAX_BACKOFF_NANOS, Math.max(FIRST_BACKOFF_NANOS, 2 * backoffNanos));
+      backoffNanos = Math.clamp(2 * backoffNanos, FIRST_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
     }
   }
 

@@ -74,7 +74,7 @@ final class LogEntries {
     }
     while (lastIndex() >= index) {
       heapBytes -= heapBytesOf(get(lastIndex()));
-      slots.remove(slots.size() - 1);
+      slots.removeLast();
     }
   }
 

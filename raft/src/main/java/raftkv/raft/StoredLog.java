@@ -32,7 +32,7 @@ public interface StoredLog extends Iterable<LogEntry> {
   /** The position of the last entry, or the base. */
   default LogPosition last() {
     List<LogSpan> spans = spans();
-    return spans.isEmpty() ? base() : spans.get(spans.size() - 1).last();
+    return spans.isEmpty() ? base() : spans.getLast().last();
   }
 
   /** The number of entries. */

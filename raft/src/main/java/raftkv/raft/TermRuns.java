@@ -35,7 +35,7 @@ public final class TermRuns {
   }
 
   private long lastTerm() {
-    return begins.get(begins.size() - 1).term();
+    return begins.getLast().term();
   }
 
   /** Appends one entry. */

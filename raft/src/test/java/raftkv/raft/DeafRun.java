@@ -119,7 +119,7 @@ final class DeafRun implements TestCluster.Trace {
         leaders.add(node);
       }
     }
-    return leaders.get(leaders.size() - 1);
+    return leaders.getLast();
   }
 
   private long between(long from, long to) {

@@ -28,14 +28,18 @@ final class Notation {
     if (entries.size() <= 4) {
       return entries.stream().map(Notation::entry).collect(Collectors.joining(", ", "[", "]"));
     }
-    LogEntry last = entries.get(entries.size() - 1);
+    LogEntry last = entries.getLast();
     return "[" + entry(entries.get(0)) + " .. " + entry(last) + "]";
   }
 
   static String message(Envelope envelope) {
-    Words words = new Words();
-    envelope.message().deliver(words, envelope.from(), envelope.term());
-    return envelope.from() + "@" + envelope.term() + " → " + envelope.to() + " " + words.text;
+    return envelope.from()
+        + "@"
+        + envelope.term()
+        + " → "
+        + envelope.to()
+        + " "
+        + text(envelope.message());
   }
 
   static String write(Write write) {
@@ -71,93 +75,25 @@ final class Notation {
     return question & 0xf_ffff;
   }
 
-  /** The text for each kind of message. */
-  private static final class Words implements RaftMessage.Handler {
-    private String text = "";
-
-    @Override
-    public void onPreVote(NodeId from, long term, RaftMessage.PreVote message) {
-      text = "PreVote for term " + message.prospectiveTerm() + ", last " + message.last();
-    }
-
-    @Override
-    public void onPreVoteReply(NodeId from, long term, RaftMessage.PreVoteReply message) {
-      text =
+  private static String text(RaftMessage any) {
+    return switch (any) {
+      case RaftMessage.PreVote message ->
+          "PreVote for term " + message.prospectiveTerm() + ", last " + message.last();
+      case RaftMessage.PreVoteReply message ->
           "pre-vote "
               + (message.granted() ? "granted" : "refused")
               + " for term "
               + message.prospectiveTerm()
               + (message.leader() == null ? "" : ", follows " + message.leader());
-    }
-
-    @Override
-    public void onRequestVote(NodeId from, long term, RaftMessage.RequestVote message) {
-      text = "RequestVote, last " + message.last() + (message.transfer() ? ", transfer" : "");
-    }
-
-    @Override
-    public void onRequestVoteReply(NodeId from, long term, RaftMessage.RequestVoteReply message) {
-      text = message.granted() ? "vote granted" + level(message.identity()) : "vote refused";
-    }
-
-    @Override
-    public void onAppendEntries(NodeId from, long term, RaftMessage.AppendEntries message) {
-      text =
-          "Append "
-              + (message.entries().isEmpty() ? "" : entries(message.entries()) + " ")
-              + "behind "
-              + message.prev()
-              + ", commit "
-              + message.leaderCommit()
-              + (message.offer() == 0 ? "" : ", offer " + message.offer())
-              + ", round "
-              + message.round()
-              + (message.answerMayWait() || message.entries().isEmpty() ? "" : ", answer now")
-              + late(message.latenessNanos());
-    }
-
-    @Override
-    public void onAppendEntriesReply(
-        NodeId from, long term, RaftMessage.AppendEntriesReply message) {
-      RaftMessage.Rejection rejection = message.rejection();
-      text =
-          "matched "
-              + message.matchIndex()
-              + ", round "
-              + message.round()
-              + (rejection == null
-                  ? ""
-                  : ", refused behind "
-                      + rejection.prevIndex()
-                      + ", conflict "
-                      + rejection.conflict())
-              + (message.abilities().mayLead() ? "" : ", may not lead")
-              + late(message.latenessNanos())
-              + level(message.identity());
-    }
-
-    /** The newest level that the sender's program knows; most scripts have only the first. */
-    private static String level(VoterIdentity identity) {
-      return identity.newestLevel() == 1 ? "" : ", knows level " + identity.newestLevel();
-    }
-
-    private static String late(long nanos) {
-      return nanos == 0 ? "" : ", late " + nanos / 1_000_000 + " ms";
-    }
-
-    @Override
-    public void onTimeoutNow(NodeId from, long term, RaftMessage.TimeoutNow message) {
-      text = "TimeoutNow, last " + message.lastIndex();
-    }
-
-    @Override
-    public void onReadIndex(NodeId from, long term, RaftMessage.ReadIndex message) {
-      text = "ReadIndex? question " + number(message.question());
-    }
-
-    @Override
-    public void onReadIndexReply(NodeId from, long term, RaftMessage.ReadIndexReply message) {
-      text =
+      case RaftMessage.RequestVote message ->
+          "RequestVote, last " + message.last() + (message.transfer() ? ", transfer" : "");
+      case RaftMessage.RequestVoteReply message ->
+          message.granted() ? "vote granted" + level(message.identity()) : "vote refused";
+      case RaftMessage.AppendEntries message -> append(message);
+      case RaftMessage.AppendEntriesReply message -> appendReply(message);
+      case RaftMessage.TimeoutNow message -> "TimeoutNow, last " + message.lastIndex();
+      case RaftMessage.ReadIndex message -> "ReadIndex? question " + number(message.question());
+      case RaftMessage.ReadIndexReply message ->
           message.readIndex() == 0
               ? "no read index, question " + number(message.question())
               : "ReadIndex "
@@ -165,6 +101,43 @@ final class Notation {
                   + (message.provisional() ? " if it commits" : "")
                   + ", question "
                   + number(message.question());
-    }
+    };
+  }
+
+  private static String append(RaftMessage.AppendEntries message) {
+    return "Append "
+        + (message.entries().isEmpty() ? "" : entries(message.entries()) + " ")
+        + "behind "
+        + message.prev()
+        + ", commit "
+        + message.leaderCommit()
+        + (message.offer() == 0 ? "" : ", offer " + message.offer())
+        + ", round "
+        + message.round()
+        + (message.answerMayWait() || message.entries().isEmpty() ? "" : ", answer now")
+        + late(message.latenessNanos());
+  }
+
+  private static String appendReply(RaftMessage.AppendEntriesReply message) {
+    RaftMessage.Rejection rejection = message.rejection();
+    return "matched "
+        + message.matchIndex()
+        + ", round "
+        + message.round()
+        + (rejection == null
+            ? ""
+            : ", refused behind " + rejection.prevIndex() + ", conflict " + rejection.conflict())
+        + (message.abilities().mayLead() ? "" : ", may not lead")
+        + late(message.latenessNanos())
+        + level(message.identity());
+  }
+
+  /** The newest level that the sender's program knows; most scripts have only the first. */
+  private static String level(VoterIdentity identity) {
+    return identity.newestLevel() == 1 ? "" : ", knows level " + identity.newestLevel();
+  }
+
+  private static String late(long nanos) {
+    return nanos == 0 ? "" : ", late " + nanos / 1_000_000 + " ms";
   }
 }

@@ -228,6 +228,6 @@ final class PaperNode {
   <M extends RaftMessage> M last(int to, Class<M> kind) {
     List<M> all = said(to, kind);
     Check.that(!all.isEmpty(), "something of kind " + kind.getSimpleName() + " was said");
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 }

@@ -60,16 +60,16 @@ final class ScriptMembers {
   }
 
   private static String text(ChangeResult result) {
-    if (result instanceof ChangeResult.Proposed proposed) {
-      return "proposed as " + proposed.position();
-    } else if (result instanceof ChangeResult.Refused refused) {
-      return ("refused, " + refused.reason() + " " + Notation.list(refused.nodes())).strip();
-    } else if (result instanceof ChangeResult.Stale stale) {
-      return "stale, the configuration index is " + stale.current().configurationIndex();
-    } else if (result instanceof ChangeResult.TransferFirst first) {
-      return "transfer to " + first.successor() + " first";
-    }
-    return result.getClass().getSimpleName();
+    return switch (result) {
+      case ChangeResult.Proposed(var position) -> "proposed as " + position;
+      case ChangeResult.Refused(var reason, var nodes) ->
+          ("refused, " + reason + " " + Notation.list(nodes)).strip();
+      case ChangeResult.Stale(var current) ->
+          "stale, the configuration index is " + current.configurationIndex();
+      case ChangeResult.TransferFirst(var successor) -> "transfer to " + successor + " first";
+      case ChangeResult.AlreadySo _, ChangeResult.NotLeader _, ChangeResult.Wait _ ->
+          result.getClass().getSimpleName();
+    };
   }
 
   /** told-removed NODE INDEX. */

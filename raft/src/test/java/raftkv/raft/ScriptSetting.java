@@ -107,7 +107,7 @@ final class ScriptSetting {
   private void log(ScriptWords words) {
     TestNode node = node(words, 0);
     List<Long> terms = words.optionNumbers("terms");
-    long term = words.option("term", terms.isEmpty() ? 0 : terms.get(terms.size() - 1));
+    long term = words.option("term", terms.isEmpty() ? 0 : terms.getLast());
     int vote = (int) words.option("vote", 0);
     NodeId votedFor = vote == 0 ? null : new NodeId(vote);
     cluster().replaceDisk(node, disk(node.id, terms, term, votedFor, words.option("commit", 1)));

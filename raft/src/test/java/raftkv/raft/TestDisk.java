@@ -99,7 +99,7 @@ final class TestDisk {
 
   /** The end of the forced log. */
   LogPosition last() {
-    return entries.isEmpty() ? base : entries.get(entries.size() - 1).position();
+    return entries.isEmpty() ? base : entries.getLast().position();
   }
 
   /** Whether that entry, or a snapshot that covers it, is forced. */

@@ -4,7 +4,7 @@ package raftkv.raft;
  * Checks messages when they are sent: each must be covered by bytes that are durable on the
  * sender's disk (safety rules 1.1 to 1.3).
  */
-final class WireCheck implements RaftMessage.Handler {
+final class WireCheck {
   private final TestDisk disk;
   private final Envelope envelope;
 
@@ -19,7 +19,40 @@ final class WireCheck implements RaftMessage.Handler {
         "the term of a message is durable",
         disk.hardState().term(),
         envelope.term());
-    envelope.message().deliver(this, envelope.from(), envelope.term());
+    checkMessage();
+  }
+
+  private void checkMessage() {
+    NodeId vote = disk.hardState().votedFor();
+    switch (envelope.message()) {
+      case RaftMessage.PreVote(long term, _) ->
+          Check.that(term == envelope.term() + 1, "a pre-vote is about the next term");
+      case RaftMessage.PreVoteReply reply -> checkIdentity(reply.identity());
+      case RaftMessage.RequestVote(var last, _) -> {
+        Check.that(envelope.from().equals(vote), "a candidate's own vote is durable");
+        Check.that(disk.holds(last), "the log that a candidate claims is durable");
+      }
+      case RaftMessage.RequestVoteReply(boolean granted, var identity) -> {
+        checkIdentity(identity);
+        Check.that(!granted || envelope.to().equals(vote), "a vote is durable before it is given");
+      }
+      case RaftMessage.AppendEntries _, RaftMessage.TimeoutNow _ ->
+          Check.that(envelope.from().equals(vote), "a leader voted for itself");
+      case RaftMessage.AppendEntriesReply reply -> {
+        checkIdentity(reply.identity());
+        Check.that(
+            reply.matchIndex() <= Math.max(disk.snapshotIndex(), disk.last().index()),
+            "what is acknowledged is durable",
+            reply.matchIndex(),
+            disk.last().index());
+      }
+      case RaftMessage.ReadIndex read -> {
+        Check.that(read.question() > 0, "questions are numbered from 1");
+        checkIdentity(Check.present(read.identity(), "a question names its sender"));
+      }
+      case RaftMessage.ReadIndexReply reply ->
+          Check.that(reply.readIndex() >= 0, "a read index is not negative");
+    }
   }
 
   private void checkIdentity(VoterIdentity identity) {
@@ -28,60 +61,5 @@ final class WireCheck implements RaftMessage.Handler {
         durable.incarnation().equals(identity.incarnation())
             && durable.admitted() == identity.admitted(),
         "the incarnation in an answer is durable");
-  }
-
-  @Override
-  public void onPreVote(NodeId from, long term, RaftMessage.PreVote message) {
-    Check.that(message.prospectiveTerm() == term + 1, "a pre-vote is about the next term");
-  }
-
-  @Override
-  public void onPreVoteReply(NodeId from, long term, RaftMessage.PreVoteReply message) {
-    checkIdentity(message.identity());
-  }
-
-  @Override
-  public void onRequestVote(NodeId from, long term, RaftMessage.RequestVote message) {
-    Check.that(from.equals(disk.hardState().votedFor()), "a candidate's own vote is durable");
-    Check.that(disk.holds(message.last()), "the log that a candidate claims is durable");
-  }
-
-  @Override
-  public void onRequestVoteReply(NodeId from, long term, RaftMessage.RequestVoteReply message) {
-    checkIdentity(message.identity());
-    Check.that(
-        !message.granted() || envelope.to().equals(disk.hardState().votedFor()),
-        "a vote is durable before it is given");
-  }
-
-  @Override
-  public void onAppendEntries(NodeId from, long term, RaftMessage.AppendEntries message) {
-    Check.that(from.equals(disk.hardState().votedFor()), "a leader voted for itself");
-  }
-
-  @Override
-  public void onAppendEntriesReply(NodeId from, long term, RaftMessage.AppendEntriesReply message) {
-    checkIdentity(message.identity());
-    Check.that(
-        message.matchIndex() <= Math.max(disk.snapshotIndex(), disk.last().index()),
-        "what is acknowledged is durable",
-        message.matchIndex(),
-        disk.last().index());
-  }
-
-  @Override
-  public void onTimeoutNow(NodeId from, long term, RaftMessage.TimeoutNow message) {
-    Check.that(from.equals(disk.hardState().votedFor()), "only a leader hands over");
-  }
-
-  @Override
-  public void onReadIndex(NodeId from, long term, RaftMessage.ReadIndex message) {
-    Check.that(message.question() > 0, "questions are numbered from 1");
-    checkIdentity(Check.present(message.identity(), "a question names its sender"));
-  }
-
-  @Override
-  public void onReadIndexReply(NodeId from, long term, RaftMessage.ReadIndexReply message) {
-    Check.that(message.readIndex() >= 0, "a read index is not negative");
   }
 }

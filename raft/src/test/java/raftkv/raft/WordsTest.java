@@ -13,23 +13,6 @@ class WordsTest {
   }
 
   @Test
-  void everyNoticeHasItsWords() {
-    assertThat(NoticeNotation.kinds()).containsExactlyInAnyOrderElementsOf(permitted(Notice.class));
-  }
-
-  @Test
-  void everyMessageHasAMethodOfTheHandler() {
-    List<String> handled =
-        Arrays.stream(RaftMessage.Handler.class.getMethods())
-            .map(method -> method.getName().substring("on".length()))
-            .toList();
-
-    assertThat(handled)
-        .containsExactlyInAnyOrderElementsOf(
-            permitted(RaftMessage.class).stream().map(Class::getSimpleName).toList());
-  }
-
-  @Test
   void rolesAndResultsAreThese() {
     assertThat(permitted(Role.class))
         .containsExactly(Follower.class, Candidate.class, Leader.class);

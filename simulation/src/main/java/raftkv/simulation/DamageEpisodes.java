@@ -193,7 +193,7 @@ final class DamageEpisodes {
     episode(EventCounts.Kind.CHECKPOINT_ROT, "checkpoint of node " + node.id() + ", " + discovery);
     operator.backUp(node);
     List<String> checkpoints = node.values().files().checkpoints();
-    String name = checkpoints.get(checkpoints.size() - 1);
+    String name = checkpoints.getLast();
     (oneIn(2) ? checkpoints : List.of(name)).forEach(each -> flipAnywhere(node, each));
     discover(List.of(node), discovery, "");
     world.end(node, SimNode.End.KILLED);

@@ -294,7 +294,7 @@ public final class SimWorld {
   /** Records a step of a script. A failing seed prints all of them. */
   void note(String what) {
     notes.add(timeline.baseNanos() / Timeline.MILLI + " ms: " + what);
-    LOG.info("{}", notes.get(notes.size() - 1));
+    LOG.info("{}", notes.getLast());
   }
 
   private void play() {

@@ -87,7 +87,7 @@ final class ValueFaults {
           value -> !node.disk().names().contains(ValueNames.of(DiskValues.fileOf(value))));
     }
     if (draw(0, 3) == 0 && !checkpoints.isEmpty()) {
-      damageCheckpoint(node, checkpoints.get(checkpoints.size() - 1));
+      damageCheckpoint(node, checkpoints.getLast());
     } else if (!live.isEmpty()) {
       // The current versions come first, and commands are most likely to read them.
       damageValue(node, live.get(draw(0, draw(0, live.size() - 1))));

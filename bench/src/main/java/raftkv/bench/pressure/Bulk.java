@@ -52,7 +52,7 @@ public final class Bulk {
   /** Stores a key for each of the leases, and returns the revision of the earliest write. */
   public static long fill(Connection node, KeyRange range, List<Long> leases, int valueBytes) {
     ByteString value = value(valueBytes);
-    int batch = Math.max(1, Math.min(PUTS_PER_TRANSACTION, BYTES_PER_TRANSACTION / valueBytes));
+    int batch = Math.clamp(BYTES_PER_TRANSACTION / valueBytes, 1, PUTS_PER_TRANSACTION);
     IntFunction<List<Put>> puts =
         number ->
             IntStream.range(number * batch, Math.min(leases.size(), (number + 1) * batch))

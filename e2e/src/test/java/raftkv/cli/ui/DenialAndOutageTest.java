@@ -78,10 +78,9 @@ class DenialAndOutageTest {
 
   private static void assertThatNothingIsClaimedOfHiddenKeys(Visitor visitor) {
     List<Shown> steps = visitor.get("go?to=secret").pages("Continue");
-    assertThat(steps.get(steps.size() - 1).text()).contains("Found 0 in 3 keys that you may read.");
+    assertThat(steps.getLast().text()).contains("Found 0 in 3 keys that you may read.");
     List<Shown> locks = visitor.get("locks").pages("Continue");
-    assertThat(locks.get(locks.size() - 1).text())
-        .contains("locks are held in the folders that you may read.");
+    assertThat(locks.getLast().text()).contains("locks are held in the folders that you may read.");
     assertThat(visitor.get("?prefix=mixed/").press("Delete…").finished().text())
         .contains("Skipping any keys that you may not read");
     await().atMost(Visitor.PATIENCE).until(() -> visitor.get("").cluster().endsWith("Healthy"));

@@ -286,7 +286,7 @@ class KeyBrowserTest extends SharedBrowser {
             .toList();
 
     List<Shown> forward = visitor.get("?prefix=paging/").pages("Next");
-    List<Shown> backward = new ArrayList<>(forward.get(forward.size() - 1).pages("Previous"));
+    List<Shown> backward = new ArrayList<>(forward.getLast().pages("Previous"));
     Collections.reverse(backward);
 
     assertThat(rows(forward)).isEqualTo(names);

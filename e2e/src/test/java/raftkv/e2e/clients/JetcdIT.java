@@ -266,7 +266,7 @@ class JetcdIT extends ClustersFixture {
   }
 
   private static String last(List<String> all) {
-    return all.get(all.size() - 1);
+    return all.getLast();
   }
 
   private static String text(WatchEvent event) {

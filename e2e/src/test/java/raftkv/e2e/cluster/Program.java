@@ -51,7 +51,7 @@ public record Program(int exitCode, String out, String err, long elapsedMillis) 
   /** Returns the last line of standard error, where a program says why it ended. */
   public String lastErrorLine() {
     List<String> lines = err.lines().filter(line -> !line.isBlank()).toList();
-    return lines.isEmpty() ? "" : lines.get(lines.size() - 1);
+    return lines.isEmpty() ? "" : lines.getLast();
   }
 
   private static int waitFor(Process process, Duration limit, List<String> command, Path out)

@@ -37,7 +37,7 @@ public final class WatchingCrowd {
     while (clients.size() < count) {
       connecting.acquire();
       clients.add(channels.open(arguments[2]));
-      watch(clients.get(clients.size() - 1), connecting, notified);
+      watch(clients.getLast(), connecting, notified);
     }
     connecting.acquire(CONNECTING_AT_ONCE);
 

@@ -206,7 +206,7 @@ final class ProgramRun {
     if (streams.isEmpty() || !sharesStream) {
       streams.add(new WatchStream(callers.current(), names, lines));
     }
-    streams.get(streams.size() - 1).send(step, (WatchRequest) names.toServer(request), lines);
+    streams.getLast().send(step, (WatchRequest) names.toServer(request), lines);
   }
 
   private void resume(Step step, List<String> lines) {

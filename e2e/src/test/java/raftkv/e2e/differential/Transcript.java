@@ -20,7 +20,7 @@ record Transcript(Program program, List<List<String>> answers) {
     List<List<String>> answers = new ArrayList<>();
     for (String line : text.lines().toList()) {
       if (line.startsWith(INDENT)) {
-        answers.get(answers.size() - 1).add(line.strip());
+        answers.getLast().add(line.strip());
       } else if (!line.isBlank() && !line.startsWith("#")) {
         steps.add(Step.parse(line));
         answers.add(new ArrayList<>());

@@ -130,7 +130,7 @@ final class UserGenerator {
             .replace("OLD_RANGE", any(granted));
     if (text.contains("NEW_RANGE")) {
       granted.add(newRange());
-      text = text.replace("NEW_RANGE", granted.get(granted.size() - 1));
+      text = text.replace("NEW_RANGE", granted.getLast());
     }
     steps.add(Step.parse(FIRST_STEP + steps.size() + " " + text.replace('\'', '"')));
   }

@@ -56,7 +56,7 @@ final class WatchClient implements StreamObserver<WatchResponse>, AutoCloseable 
   /** Reads responses until an event reaches a revision, and returns the events' revisions. */
   List<Long> revisionsThrough(long revision) {
     List<Long> seen = new ArrayList<>();
-    while (seen.isEmpty() || seen.get(seen.size() - 1) < revision) {
+    while (seen.isEmpty() || seen.getLast() < revision) {
       next().getEventsList().forEach(event -> seen.add(event.getKv().getModRevision()));
     }
     return seen;

@@ -49,7 +49,7 @@ final class CommandCheck {
 
   private static Optional<String> cliError(List<String> words) {
     Optional<String> error = parseCli(words);
-    if (error.isPresent() && words.get(words.size() - 1).startsWith("--")) {
+    if (error.isPresent() && words.getLast().startsWith("--")) {
       // Prose may leave out the value of the last option.
       List<String> completed = new ArrayList<>(words);
       completed.add("1");

@@ -46,7 +46,7 @@ public record Gaps(List<Long> millis) {
   }
 
   long worst() {
-    return millis.isEmpty() ? 0 : millis.get(millis.size() - 1);
+    return millis.isEmpty() ? 0 : millis.getLast();
   }
 
   @Override

@@ -88,7 +88,7 @@ final class SmallCluster implements AutoCloseable {
 
   /** Writes values in batches, and stops at a refusal. Returns its reason, or null. */
   @Nullable String write(IntFunction<String> keys, int count, int valueBytes) {
-    int batch = Math.max(1, Math.min(500, BATCH_BYTES / valueBytes));
+    int batch = Math.clamp(BATCH_BYTES / valueBytes, 1, 500);
     Set<String> refusals = new HashSet<>();
     for (int first = 0; first < count && refusals.isEmpty(); first += batch) {
       List<Runnable> ends = new ArrayList<>();

@@ -160,7 +160,7 @@ public final class ArchiveUpkeep implements Runnable {
     if (ids.isEmpty() || (ids.size() == 1 && ids.contains(clusterId))) {
       return all;
     }
-    return all.of(clusterId.isEmpty() ? ids.get(ids.size() - 1) : clusterId);
+    return all.of(clusterId.isEmpty() ? ids.getLast() : clusterId);
   }
 
   private Archive scan() throws IOException {
@@ -270,7 +270,7 @@ public final class ArchiveUpkeep implements Runnable {
     if (!coverage.reachesLog()) {
       return true;
     }
-    Base newest = chains.get(chains.size() - 1).base();
+    Base newest = chains.getLast().base();
     long index = durableIndex.getAsLong();
     long after = baseAfterIndex;
     boolean needed =

@@ -273,7 +273,7 @@ public final class Archiver {
     List<Segment> segments = archive.log();
     try {
       if (!segments.isEmpty()) {
-        tail.continueAfter(writer.lastEntries(segments.get(segments.size() - 1)));
+        tail.continueAfter(writer.lastEntries(segments.getLast()));
       } else {
         skipGap(archive);
       }

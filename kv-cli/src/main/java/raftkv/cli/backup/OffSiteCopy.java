@@ -297,7 +297,7 @@ public final class OffSiteCopy {
   /** Nothing shows whose history the bucket's end is, so no log may continue it. */
   private void startNewChain(Archive archive) throws IOException {
     List<Chain> chains = archive.chains();
-    FileName base = chains.isEmpty() ? null : nameOf(chains.get(chains.size() - 1));
+    FileName base = chains.isEmpty() ? null : nameOf(chains.getLast());
     if (base == null || !survey.mayAdd(base)) {
       if (!isFinishing) {
         upkeep.requestBaseAfter(survey.examinedIndex());

@@ -182,14 +182,14 @@ final class FolderPage {
   }
 
   private Span withoutLastRow(Span span, Order order) {
-    Span last = rows.get(rows.size() - 1).place.span();
+    Span last = rows.getLast().place.span();
     return order == Order.ASCENDING ? span.after(last) : span.endingAt(last.from());
   }
 
   /** Returns false if the page is full. */
   private boolean add(KvEntry entry) {
     Place child = place.child(entry.key());
-    if (!rows.isEmpty() && rows.get(rows.size() - 1).place.equals(child)) {
+    if (!rows.isEmpty() && rows.getLast().place.equals(child)) {
       return true;
     }
     boolean isSlow = !child.isKey() && rows.size() >= MIN_ROWS && isLate.getAsBoolean();

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.ClusterCalls;
@@ -23,7 +24,7 @@ final class FolderSizes {
   private record Measurement(long startedNanos, CompletableFuture<Map<String, Long>> sizes) {}
 
   private final ClusterCalls cluster;
-  private final Map<String, Measurement> recent = new LinkedHashMap<>();
+  private final SequencedMap<String, Measurement> recent = new LinkedHashMap<>();
   private CompletableFuture<Map<String, Long>> latest = CompletableFuture.completedFuture(Map.of());
 
   /** The last endpoint that responded. */
@@ -53,7 +54,7 @@ final class FolderSizes {
     recent.remove(wanted);
     recent.put(wanted, new Measurement(System.nanoTime(), latest));
     if (recent.size() > MAX_PREFIXES) {
-      recent.remove(recent.keySet().iterator().next());
+      recent.pollFirstEntry();
     }
     return latest;
   }

@@ -77,8 +77,8 @@ public record Edit(int oldFrom, int oldTo, int newFrom, int newTo) {
     for (Edit words : between(oldWords, newWords, MAX_WORD_STEPS)) {
       int oldFrom = oldStarts[words.oldFrom];
       int newFrom = newStarts[words.newFrom];
-      if (!edits.isEmpty() && oldFrom - edits.get(edits.size() - 1).oldTo <= JOINED_GAP_CHARS) {
-        Edit previous = edits.remove(edits.size() - 1);
+      if (!edits.isEmpty() && oldFrom - edits.getLast().oldTo <= JOINED_GAP_CHARS) {
+        Edit previous = edits.removeLast();
         oldFrom = previous.oldFrom;
         newFrom = previous.newFrom;
       }

@@ -122,11 +122,13 @@ public final class HistoryCommand implements Subcommand {
 
   /** Where no mark covers a time, the list starts earlier, so that it omits nothing. */
   private static long firstIndex(PointInTime start, Timeline times) {
-    if (start instanceof PointInTime.Index given) {
-      return Math.max(1, given.index());
-    }
-    Timeline.Mark before = times.around((PointInTime.Time) start).before();
-    return before == null ? 1 : before.index() + 1;
+    return switch (start) {
+      case PointInTime.Index(long index) -> Math.max(1, index);
+      case PointInTime.Time time -> {
+        Timeline.Mark before = times.around(time).before();
+        yield before == null ? 1 : before.index() + 1;
+      }
+    };
   }
 
   private void print(UndoPrinter printer, WatchEvent event, Timeline.Bounds committed) {

@@ -281,7 +281,7 @@ public final class Revert {
 
   /** The index of the last transaction that wrote; 0 if none did. */
   public long lastIndex() {
-    return indexes.isEmpty() ? 0 : indexes.get(indexes.size() - 1);
+    return indexes.isEmpty() ? 0 : indexes.getLast();
   }
 
   /** The indexes of the transactions that wrote, in order. */

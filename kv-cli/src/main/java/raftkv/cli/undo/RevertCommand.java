@@ -191,9 +191,10 @@ public final class RevertCommand implements Subcommand {
       CountResult now = client.count(keys, ReadMode.LINEARIZABLE);
       try {
         Long index =
-            point instanceof PointInTime.Index given
-                ? Long.valueOf(given.index())
-                : resolve((PointInTime.Time) point, when, now);
+            switch (point) {
+              case PointInTime.Index(long given) -> Long.valueOf(given);
+              case PointInTime.Time time -> resolve(time, when, now);
+            };
         if (index == null) {
           return false;
         }

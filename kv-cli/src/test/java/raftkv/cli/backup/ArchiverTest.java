@@ -231,7 +231,7 @@ class ArchiverTest {
       }
     }
     Archive old = archive();
-    Mark end = old.log().get(old.log().size() - 1).lastMark();
+    Mark end = old.log().getLast().lastMark();
     ScriptedMember member = add(end.index() + 5);
     member.cluster = old.clusterId();
     member.hashes = Map.of(end.index(), end.stateHash());
@@ -286,7 +286,7 @@ class ArchiverTest {
 
     assertThat(ranges()).isEqualTo("10-10 30-30");
     assertThat(Path.of(segment + ".damaged")).exists();
-    assertThat(member.reports.get(member.reports.size() - 1).getArchiveRange().getFault())
+    assertThat(member.reports.getLast().getArchiveRange().getFault())
         .isEqualTo(ArchiveFault.ARCHIVE_FAULT_DAMAGE);
   }
 

@@ -26,13 +26,13 @@ public final class RequestDeadline {
 
   /** Returns the same time for a stream of requests, which has no longest duration. */
   public static long endOfStream(long nowNanos, long remainingNanos) {
-    long remaining = Math.max(0, Math.min(remainingNanos, Long.MAX_VALUE / 4));
+    long remaining = Math.clamp(remainingNanos, 0, Long.MAX_VALUE / 4);
     return nowNanos + remaining - margin(remaining);
   }
 
   /** Returns the time to give to another node that this node asks (safety rule 3.4). */
   public static long shortened(long remainingNanos) {
-    long remaining = Math.max(0, Math.min(remainingNanos, MAX_NANOS));
+    long remaining = Math.clamp(remainingNanos, 0, MAX_NANOS);
     return remaining - margin(remaining);
   }
 

@@ -207,12 +207,11 @@ public final class ReplicaCheck {
     if (context.state.isFenced()) {
       return;
     }
-    if (verdict instanceof StateComparison.Minority minority) {
-      fence(minority.fence());
-    } else if (verdict instanceof StateComparison.Doubtful doubtful) {
-      doubt(doubtful.fence());
-    } else if (verdict instanceof StateComparison.Agreed agreed) {
-      agree(agreed);
+    switch (verdict) {
+      case StateComparison.Minority(var fence) -> fence(fence);
+      case StateComparison.Doubtful(var fence) -> doubt(fence);
+      case StateComparison.Agreed agreed -> agree(agreed);
+      case StateComparison.Undecided _ -> {}
     }
   }
 

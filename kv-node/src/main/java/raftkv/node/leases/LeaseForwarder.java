@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import raftkv.node.contract.LeaseRequest;
@@ -29,7 +29,7 @@ final class LeaseForwarder {
   private final NodeContext context;
   private final NodePorts ports;
   private final LongSupplier random;
-  private final Set<LeaseCall> queued = new LinkedHashSet<>();
+  private final SequencedSet<LeaseCall> queued = new LinkedHashSet<>();
   private final Map<Long, LeaseCall> inFlight = new LinkedHashMap<>();
 
   /**
@@ -90,7 +90,7 @@ final class LeaseForwarder {
       inFlight.values().forEach(call -> send(call, FIRST_PAUSE_NANOS));
     }
     while (!queued.isEmpty() && inFlight.size() < WINDOW) {
-      LeaseCall call = queued.iterator().next();
+      LeaseCall call = queued.getFirst();
       queued.remove(call);
       if (lastNumber == 0) {
         lastNumber = random.getAsLong() & RUN_BITS;

@@ -52,29 +52,33 @@ final class ChangePlanner {
             ? OptionalLong.empty()
             : OptionalLong.of(request.expectedIndex());
     MemberRequest.Change change = request.change();
-    if (change instanceof MemberRequest.Add add) {
-      NodeId node = add.node() == null ? membership().nextFreeId() : add.node();
-      return node == null
-          ? new Step.Refused(MemberRefusals.noFreeId())
-          : submit(
-              call,
-              new MemberChange.Add(node, add.address(), add.replica()),
-              expected,
-              add.probe());
-    } else if (change instanceof MemberRequest.Remove remove) {
-      return submit(call, new MemberChange.Remove(remove.node()), expected, false);
-    } else if (change instanceof MemberRequest.Replace replace) {
-      return submit(
-          call, new MemberChange.Replace(replace.node(), replace.address()), expected, true);
-    } else if (change instanceof MemberRequest.Update update) {
-      return submit(
-          call, new MemberChange.Update(update.node(), update.address()), expected, false);
-    }
-    NodeId node = ((MemberRequest.Promote) change).node();
-    Step step = submit(call, new MemberChange.Promote(node), expected, false);
-    return step instanceof Step.Satisfied && call.awaitsAdmission() && !membership().isVoter(node)
-        ? new Step.Wait(MemberRefusals.notCaughtUp(node, context.raft.view()))
-        : step;
+    return switch (change) {
+      case MemberRequest.Add add -> {
+        NodeId node = add.node() == null ? membership().nextFreeId() : add.node();
+        yield node == null
+            ? new Step.Refused(MemberRefusals.noFreeId())
+            : submit(
+                call,
+                new MemberChange.Add(node, add.address(), add.replica()),
+                expected,
+                add.probe());
+      }
+      case MemberRequest.Remove remove ->
+          submit(call, new MemberChange.Remove(remove.node()), expected, false);
+      case MemberRequest.Replace replace ->
+          submit(call, new MemberChange.Replace(replace.node(), replace.address()), expected, true);
+      case MemberRequest.Update update ->
+          submit(call, new MemberChange.Update(update.node(), update.address()), expected, false);
+      case MemberRequest.Promote promote -> {
+        NodeId node = promote.node();
+        Step step = submit(call, new MemberChange.Promote(node), expected, false);
+        yield step instanceof Step.Satisfied
+                && call.awaitsAdmission()
+                && !membership().isVoter(node)
+            ? new Step.Wait(MemberRefusals.notCaughtUp(node, context.raft.view()))
+            : step;
+      }
+    };
   }
 
   /** Safety rule 13.15. */
@@ -148,20 +152,19 @@ final class ChangePlanner {
 
   private Step stepOf(MemberChange change, ChangeResult result) {
     NodeId node = change.node();
-    if (result instanceof ChangeResult.Proposed proposed) {
-      return new Step.Proposed(node, proposed.position());
-    } else if (result instanceof ChangeResult.AlreadySo) {
-      return new Step.Satisfied(node);
-    } else if (result instanceof ChangeResult.Stale stale) {
-      return new Step.Refused(MemberRefusals.stale(stale.current()));
-    } else if (result instanceof ChangeResult.Refused refused) {
-      return new Step.Refused(
-          MemberRefusals.of(refused, node, addressOf(node), context.raft.view()));
-    } else if (result instanceof ChangeResult.TransferFirst first) {
-      context.raft.transferLeadership(first.successor());
-      return new Step.Wait(MemberRefusals.transferPending(first.successor()));
-    }
-    return new Step.Wait(MemberRefusals.inProgress());
+    return switch (result) {
+      case ChangeResult.Proposed(var position) -> new Step.Proposed(node, position);
+      case ChangeResult.AlreadySo _ -> new Step.Satisfied(node);
+      case ChangeResult.Stale(var current) -> new Step.Refused(MemberRefusals.stale(current));
+      case ChangeResult.Refused refused ->
+          new Step.Refused(MemberRefusals.of(refused, node, addressOf(node), context.raft.view()));
+      case ChangeResult.TransferFirst(var successor) -> {
+        context.raft.transferLeadership(successor);
+        yield new Step.Wait(MemberRefusals.transferPending(successor));
+      }
+      case ChangeResult.NotLeader _, ChangeResult.Wait _ ->
+          new Step.Wait(MemberRefusals.inProgress());
+    };
   }
 
   /** A member's address; null for other nodes. */

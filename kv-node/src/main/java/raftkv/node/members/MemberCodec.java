@@ -81,39 +81,41 @@ final class MemberCodec {
   }
 
   private static void write(Wire.Writer out, Operation operation) {
-    if (operation instanceof Operation.Change change) {
-      write(out, change.change()).number(change.expectedIndex());
-    } else if (operation instanceof Operation.Join join) {
-      out.oneByte(JOIN).node(join.node()).text(join.address());
-      out.flag(join.replica()).flag(join.replace());
-      out.number(join.incarnation().high()).number(join.incarnation().low());
-      out.number(join.heapBytes());
-    } else if (operation instanceof Operation.Transfer transfer) {
-      out.oneByte(TRANSFER).flag(transfer.target() != null);
-      if (transfer.target() != null) {
-        out.node(transfer.target());
+    switch (operation) {
+      case Operation.Change change -> write(out, change.change()).number(change.expectedIndex());
+      case Operation.Join join -> {
+        out.oneByte(JOIN).node(join.node()).text(join.address());
+        out.flag(join.replica()).flag(join.replace());
+        out.number(join.incarnation().high()).number(join.incarnation().low());
+        out.number(join.heapBytes());
       }
-    } else {
-      out.oneByte(LIST);
+      case Operation.Transfer transfer -> {
+        out.oneByte(TRANSFER).flag(transfer.target() != null);
+        if (transfer.target() != null) {
+          out.node(transfer.target());
+        }
+      }
+      case Operation.ListMembers _ -> out.oneByte(LIST);
     }
   }
 
   private static Wire.Writer write(Wire.Writer out, MemberRequest.Change change) {
-    if (change instanceof MemberRequest.Add add) {
-      out.oneByte(ADD).flag(add.node() != null);
-      if (add.node() != null) {
-        out.node(add.node());
+    return switch (change) {
+      case MemberRequest.Add add -> {
+        out.oneByte(ADD).flag(add.node() != null);
+        if (add.node() != null) {
+          out.node(add.node());
+        }
+        yield out.text(add.address()).flag(add.replica()).flag(add.probe());
       }
-      return out.text(add.address()).flag(add.replica()).flag(add.probe());
-    } else if (change instanceof MemberRequest.Remove remove) {
-      return out.oneByte(REMOVE).node(remove.node());
-    } else if (change instanceof MemberRequest.Replace replace) {
-      return out.oneByte(REPLACE).node(replace.node()).text(replace.address());
-    } else if (change instanceof MemberRequest.Update update) {
-      return out.oneByte(UPDATE).node(update.node()).text(update.address());
-    }
-    MemberRequest.Promote promote = (MemberRequest.Promote) change;
-    return out.oneByte(PROMOTE).node(promote.node()).flag(promote.awaitsAdmission());
+      case MemberRequest.Remove(var node) -> out.oneByte(REMOVE).node(node);
+      case MemberRequest.Replace(var node, String address) ->
+          out.oneByte(REPLACE).node(node).text(address);
+      case MemberRequest.Update(var node, String address) ->
+          out.oneByte(UPDATE).node(node).text(address);
+      case MemberRequest.Promote(var node, boolean awaitsAdmission) ->
+          out.oneByte(PROMOTE).node(node).flag(awaitsAdmission);
+    };
   }
 
   private static Operation operation(Wire.Reader in) {

@@ -124,18 +124,18 @@ final class MemberRouter {
       return;
     }
     Step step = planner.next(call);
-    if (step instanceof Step.Satisfied satisfied) {
-      succeed(call, satisfied.node(), false);
-    } else if (step instanceof Step.Proposed proposed) {
-      call.undecided = true;
-      proposals.put(call, proposed);
-    } else if (step instanceof Step.Refused refused) {
-      refuse(call, refused.refusal());
-    } else if (step instanceof Step.Wait wait) {
-      call.obstacle = wait.obstacle();
-      retry(call);
-    } else {
-      probe(call, ((Step.NeedsProbes) step).addresses());
+    switch (step) {
+      case Step.Satisfied(var node) -> succeed(call, node, false);
+      case Step.Proposed proposed -> {
+        call.undecided = true;
+        proposals.put(call, proposed);
+      }
+      case Step.Refused(var refusal) -> refuse(call, refusal);
+      case Step.Wait wait -> {
+        call.obstacle = wait.obstacle();
+        retry(call);
+      }
+      case Step.NeedsProbes(var addresses) -> probe(call, addresses);
     }
   }
 

@@ -146,8 +146,7 @@ public final class Members {
   }
 
   private long deadlineOf(MemberCodec.Request request) {
-    return context.now()
-        + Math.max(0, Math.min(request.remainingNanos(), RequestDeadline.MAX_NANOS));
+    return context.now() + Math.clamp(request.remainingNanos(), 0, RequestDeadline.MAX_NANOS);
   }
 
   /** A node that is not among this node's founders has shown a cluster id. */

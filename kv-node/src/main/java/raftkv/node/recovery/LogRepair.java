@@ -196,7 +196,7 @@ final class LogRepair {
   /** The log before the first gap, without an identity, for a new beginning. */
   LogFragments anew() {
     List<LogSpan> prefix = spansBefore(firstMissing);
-    LogPosition last = prefix.isEmpty() ? found.base() : prefix.get(prefix.size() - 1).last();
+    LogPosition last = prefix.isEmpty() ? found.base() : prefix.getLast().last();
     HardState hardState =
         new HardState(
             Math.max(found.hardState().term(), last.term()), null, Incarnation.NONE, false);

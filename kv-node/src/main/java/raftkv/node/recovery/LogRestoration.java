@@ -319,18 +319,21 @@ public final class LogRestoration {
     if (needless != null) {
       giveUp(needless);
     }
-    if (outcome instanceof Result.Anew anew) {
-      LOG.warn(
-          "begins anew behind {}: the log cannot be repaired, so this node rejoins as a non-voter"
-              + " until the leader admits it: {} {}",
-          anew.log().last(),
-          anew.reason(),
-          place());
-    } else if (outcome instanceof Result.Covered covered) {
-      LogPosition end = covered.snapshot().meta().lastIncluded();
-      LOG.warn("stored a snapshot with the lost entries up to {} {}", end, place());
-    } else if (outcome instanceof Result.Healed) {
-      LOG.warn("the log is whole again up to {} {}", repair.found().last(), place());
+    switch (outcome) {
+      case Result.Anew(var log, String reason) ->
+          LOG.warn(
+              "begins anew behind {}: the log cannot be repaired, so this node rejoins as a non-voter"
+                  + " until the leader admits it: {} {}",
+              log.last(),
+              reason,
+              place());
+      case Result.Covered(var snapshot) -> {
+        LogPosition end = snapshot.meta().lastIncluded();
+        LOG.warn("stored a snapshot with the lost entries up to {} {}", end, place());
+      }
+      case Result.Healed _ ->
+          LOG.warn("the log is whole again up to {} {}", repair.found().last(), place());
+      case Result.Failed _ -> {}
     }
     done.accept(outcome);
   }

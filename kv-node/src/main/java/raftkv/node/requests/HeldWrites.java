@@ -2,6 +2,7 @@ package raftkv.node.requests;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -21,9 +22,9 @@ final class HeldWrites {
 
   private final NodeConfig config;
   private final long maxBytes;
-  private final Set<WriteCall> plain = new LinkedHashSet<>();
-  private final Set<WriteCall> returningEntries = new LinkedHashSet<>();
-  private final Set<WriteCall> forValues = new LinkedHashSet<>();
+  private final SequencedSet<WriteCall> plain = new LinkedHashSet<>();
+  private final SequencedSet<WriteCall> returningEntries = new LinkedHashSet<>();
+  private final SequencedSet<WriteCall> forValues = new LinkedHashSet<>();
   private long bytes;
 
   HeldWrites(NodeConfig config) {
@@ -46,8 +47,8 @@ final class HeldWrites {
 
   /** The oldest write that a new one with an answer of this size must not overtake, or null. */
   @Nullable WriteCall ahead(int answerBytes) {
-    Set<WriteCall> queue = queueFor(answerBytes);
-    return queue.isEmpty() ? null : queue.iterator().next();
+    SequencedSet<WriteCall> queue = queueFor(answerBytes);
+    return queue.isEmpty() ? null : queue.getFirst();
   }
 
   boolean offerForValues(WriteCall call) {
@@ -59,7 +60,7 @@ final class HeldWrites {
   }
 
   /** Adds the write if it fits. Half of the node's open requests stay available to reads. */
-  private boolean offer(WriteCall call, Set<WriteCall> queue) {
+  private boolean offer(WriteCall call, SequencedSet<WriteCall> queue) {
     int size = call.command().length();
     long limit = size <= SMALL_BYTES ? maxBytes + maxBytes / 8 : maxBytes;
     int count = plain.size() + returningEntries.size() + forValues.size();
@@ -88,13 +89,13 @@ final class HeldWrites {
     return release(forValues, route) || morePlain || moreReturning;
   }
 
-  private boolean release(Set<WriteCall> queue, Consumer<WriteCall> route) {
+  private boolean release(SequencedSet<WriteCall> queue, Consumer<WriteCall> route) {
     long released = 0;
     for (int count = 0; !queue.isEmpty(); count++) {
       if (count == config.maxTurnRequests() || released >= config.maxTurnBytes()) {
         return true;
       }
-      WriteCall oldest = queue.iterator().next();
+      WriteCall oldest = queue.getFirst();
       route.accept(oldest);
       if (oldest.state() != WriteCall.State.HELD) {
         remove(oldest);
@@ -111,7 +112,7 @@ final class HeldWrites {
     return Stream.of(plain, returningEntries, forValues).flatMap(Set::stream).toList();
   }
 
-  private Set<WriteCall> queueFor(int answerBytes) {
+  private SequencedSet<WriteCall> queueFor(int answerBytes) {
     return answerBytes == 0 ? plain : returningEntries;
   }
 }

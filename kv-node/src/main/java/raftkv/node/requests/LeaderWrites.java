@@ -13,7 +13,6 @@ import raftkv.ports.StateMachine;
 import raftkv.ports.StateMachine.Mark;
 import raftkv.ports.Written;
 import raftkv.raft.Bytes;
-import raftkv.raft.Check;
 import raftkv.raft.DiskSpace;
 import raftkv.raft.LogPosition;
 import raftkv.raft.ProposeResult;
@@ -118,26 +117,24 @@ final class LeaderWrites {
   }
 
   private void onProposed(WriteCall call, int answer, ProposeResult result) {
-    if (result instanceof ProposeResult.Accepted accepted) {
-      call.becomesProposed(answer);
-      if (answer > 0) {
-        answers.add(answer);
+    switch (result) {
+      case ProposeResult.Accepted(var position) -> {
+        call.becomesProposed(answer);
+        if (answer > 0) {
+          answers.add(answer);
+        }
+        Mark mark = markOf(call);
+        if (mark != null) {
+          proposedMarks.add(mark);
+        }
+        pending.add(position, call);
+        ledTerm = position.term();
       }
-      Mark mark = markOf(call);
-      if (mark != null) {
-        proposedMarks.add(mark);
-      }
-      pending.add(accepted.position(), call);
-      ledTerm = accepted.position().term();
-    } else if (result instanceof ProposeResult.Overloaded) {
-      hold(call, answer, "uncommitted proposals");
-    } else if (result instanceof ProposeResult.DiskFull) {
-      refuse(call, admission.shortage());
-    } else {
-      boolean later =
-          result instanceof ProposeResult.HandingOver || result instanceof ProposeResult.NotLeader;
-      Check.that(later, "the result is HandingOver or NotLeader");
-      router.await(call);
+      case ProposeResult.Overloaded _ -> hold(call, answer, "uncommitted proposals");
+      case ProposeResult.DiskFull _ -> refuse(call, admission.shortage());
+      case ProposeResult.HandingOver _, ProposeResult.NotLeader _ -> router.await(call);
+      case ProposeResult.TooLarge _ ->
+          throw new IllegalStateException("a write's size is checked before it is proposed");
     }
   }
 

@@ -2,7 +2,7 @@ package raftkv.node.requests;
 
 import java.util.BitSet;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 import raftkv.ports.StateMachine.Mark;
 
 /**
@@ -18,7 +18,7 @@ final class ProposedMarks {
   private static final int MAX_RUNS = 1_024;
 
   /** Least recently used first. */
-  private final Map<Long, Window> byRun = new LinkedHashMap<>(16, 0.75f, true);
+  private final SequencedMap<Long, Window> byRun = new LinkedHashMap<>(16, 0.75f, true);
 
   /** Whether a write with this mark was proposed, or is too old to tell. */
   boolean mayContain(Mark mark) {
@@ -30,7 +30,7 @@ final class ProposedMarks {
   void add(Mark mark) {
     byRun.computeIfAbsent(mark.run(), run -> new Window(mark.number())).add(mark.number());
     if (byRun.size() > MAX_RUNS) {
-      byRun.remove(byRun.keySet().iterator().next());
+      byRun.pollFirstEntry();
     }
   }
 

@@ -192,14 +192,16 @@ final class SnapshotReceiving {
     Arrival arrival = Check.present(arriving, "a snapshot is arriving");
     arriving = null;
     snapshotter.release();
-    if (received instanceof Received.Durable durable) {
-      arrival.delivered(true);
-      onDurable(arrival, durable);
-    } else if (received instanceof Received.Refused refused) {
-      onRefused(arrival, refused);
-      arrival.delivered(false);
-    } else {
-      throw ((Received.Failed) received).failure();
+    switch (received) {
+      case Received.Durable durable -> {
+        arrival.delivered(true);
+        onDurable(arrival, durable);
+      }
+      case Received.Refused refused -> {
+        onRefused(arrival, refused);
+        arrival.delivered(false);
+      }
+      case Received.Failed(var failure) -> throw failure;
     }
   }
 

@@ -355,28 +355,29 @@ public final class Snapshotter {
     if (captured == null) {
       throw new IllegalStateException("a snapshot was saved without a captured state");
     }
-    if (saved instanceof Saved.Durable durable) {
-      onDurable(durable.file(), captured);
-    } else if (saved instanceof Saved.RanOut waits) {
-      notBeforeNanos = context.now() + policy().retryNanos();
-      warnOf(waits.shortage());
-      waiters.finishAll(
-          waits.shortage() == Shortage.ROOM
-              ? Outcome.refused(
-                  new Refusal(
-                      Refusal.Reason.DISK_FULL,
-                      Refusal.Fate.NOT_APPLIED,
-                      "not enough disk space for a snapshot"))
-              : Outcome.refused(
-                  Refusal.overloaded("a node's files: " + waits.shortage().condition())));
-    } else if (saved instanceof Saved.Abandoned) {
-      LOG.info("abandoned a snapshot, so that this new leader can apply its log {}", place());
-      retryLater();
-    } else if (saved instanceof Saved.Differs differs) {
-      long index = captured.position().index();
-      replicas.onOwnStateWrong(new Fence(index, differs.written(), differs.expected()));
-    } else {
-      throw ((Saved.Failed) saved).failure();
+    switch (saved) {
+      case Saved.Durable(var file) -> onDurable(file, captured);
+      case Saved.RanOut(var shortage) -> {
+        notBeforeNanos = context.now() + policy().retryNanos();
+        warnOf(shortage);
+        waiters.finishAll(
+            shortage == Shortage.ROOM
+                ? Outcome.refused(
+                    new Refusal(
+                        Refusal.Reason.DISK_FULL,
+                        Refusal.Fate.NOT_APPLIED,
+                        "not enough disk space for a snapshot"))
+                : Outcome.refused(Refusal.overloaded("a node's files: " + shortage.condition())));
+      }
+      case Saved.Abandoned _ -> {
+        LOG.info("abandoned a snapshot, so that this new leader can apply its log {}", place());
+        retryLater();
+      }
+      case Saved.Differs differs -> {
+        long index = captured.position().index();
+        replicas.onOwnStateWrong(new Fence(index, differs.written(), differs.expected()));
+      }
+      case Saved.Failed(var failure) -> throw failure;
     }
   }
 

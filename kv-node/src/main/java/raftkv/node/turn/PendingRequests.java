@@ -83,7 +83,7 @@ public final class PendingRequests<T, R extends PendingRequest<T>> {
     if (request.isDone()) {
       return false;
     }
-    R last = requests.remove(requests.size() - 1);
+    R last = requests.removeLast();
     if (last.slot != request.slot) {
       last.slot = request.slot;
       requests.set(last.slot, last);

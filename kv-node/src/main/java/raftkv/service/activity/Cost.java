@@ -76,16 +76,14 @@ public final class Cost {
   private static long expectedKeys(List<TxnStep> steps, KvStateMachine state) {
     long keys = 0;
     for (int i = 0; i < steps.size(); i++) {
-      TxnStep step = steps.get(i);
-      if (step instanceof TxnStep.Nested nested) {
-        keys += expectedKeys(nested.branches(), state);
-      } else if (step instanceof TxnStep.Remove remove) {
-        keys += visit(remove.range(), false, state);
-      } else if (step instanceof TxnStep.Read read) {
-        keys += expectedKeys(read, state);
-      } else if (step instanceof TxnStep.Store store) {
-        keys += store.keepsValue() ? visit(KeyRange.only(store.key()), true, state) : 1;
-      }
+      keys +=
+          switch (steps.get(i)) {
+            case TxnStep.Nested(var branches) -> expectedKeys(branches, state);
+            case TxnStep.Remove(var range, _) -> visit(range, false, state);
+            case TxnStep.Read read -> expectedKeys(read, state);
+            case TxnStep.Store store ->
+                store.keepsValue() ? visit(KeyRange.only(store.key()), true, state) : 1;
+          };
     }
     return keys;
   }

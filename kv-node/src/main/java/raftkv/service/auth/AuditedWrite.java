@@ -149,14 +149,14 @@ public final class AuditedWrite {
       List<TxnStep> steps, List<KeyRange> prefixes, KvStateMachine machine) {
     List<Match> matches = List.of();
     for (int i = 0; i < steps.size(); i++) {
-      Match match = null;
-      if (steps.get(i) instanceof TxnStep.Nested nested) {
-        match = match(i, nested.branches(), prefixes, machine);
-      } else if (steps.get(i) instanceof TxnStep.Remove remove) {
-        match = match(i, remove.range(), prefixes);
-      } else if (steps.get(i) instanceof TxnStep.Store store && isAudited(store.key(), prefixes)) {
-        match = leaf(i, KeyRange.only(store.key()).from(), kindOf(store, machine), true);
-      }
+      Match match =
+          switch (steps.get(i)) {
+            case TxnStep.Nested(var branches) -> match(i, branches, prefixes, machine);
+            case TxnStep.Remove(var range, _) -> match(i, range, prefixes);
+            case TxnStep.Store store when isAudited(store.key(), prefixes) ->
+                leaf(i, KeyRange.only(store.key()).from(), kindOf(store, machine), true);
+            case TxnStep.Store _, TxnStep.Read _ -> null;
+          };
       if (match != null) {
         matches = matches.isEmpty() ? new ArrayList<>() : matches;
         matches.add(match);
@@ -177,18 +177,21 @@ public final class AuditedWrite {
    * took effect: the node that received that copy may have died, or never learned the index.
    */
   public void answered(KvAnswer answer, boolean otherCopyUndecided) {
-    if (answer instanceof KvAnswer.AnswerForgotten forgotten) {
-      log(request.kind, new Change(request.key, 0, forgotten.index(), Fate.APPLIED));
-    } else if (answer instanceof KvAnswer.Refused refused) {
-      refused(refused.refusal(otherCopyUndecided).fate());
-    } else if (answer instanceof Txn.Done done) {
-      count(request, done.result());
-      if (firstKey != null) {
-        log(kind, new Change(firstKey, isCountExact ? keys : 0, done.index(), Fate.APPLIED));
+    switch (answer) {
+      case KvAnswer.AnswerForgotten forgotten ->
+          log(request.kind, new Change(request.key, 0, forgotten.index(), Fate.APPLIED));
+      case KvAnswer.Refused refused -> refused(refused.refusal(otherCopyUndecided).fate());
+      case Txn.Done done -> {
+        count(request, done.result());
+        if (firstKey != null) {
+          log(kind, new Change(firstKey, isCountExact ? keys : 0, done.index(), Fate.APPLIED));
+        }
       }
-    } else if (answer instanceof KvAnswer.Result result && result.succeeded()) {
-      long known = result instanceof Txn.Withheld ? 0 : 1;
-      log(request.kind, new Change(request.key, known, result.index(), Fate.APPLIED));
+      case KvAnswer.Result result when result.succeeded() -> {
+        long known = result instanceof Txn.Withheld ? 0 : 1;
+        log(request.kind, new Change(request.key, known, result.index(), Fate.APPLIED));
+      }
+      default -> {}
     }
   }
 
@@ -199,15 +202,18 @@ public final class AuditedWrite {
   private void count(Match match, TxnResult result) {
     long changed = 0;
     Kind done = match.kind;
-    if (result instanceof TxnResult.Branch branch) {
-      for (Match step : branch.succeeded() ? match.then : match.otherwise) {
-        count(step, branch.results().get(step.position));
+    switch (result) {
+      case TxnResult.Branch(boolean succeeded, var results) -> {
+        for (Match step : succeeded ? match.then : match.otherwise) {
+          count(step, results.get(step.position));
+        }
       }
-    } else if (result instanceof TxnResult.Removed removed) {
-      changed = removed.count();
-    } else if (result instanceof TxnResult.Stored stored) {
-      changed = 1;
-      done = stored.lease() == KvEntry.NO_LEASE ? Kind.LASTING : done;
+      case TxnResult.Removed(long count, _) -> changed = count;
+      case TxnResult.Stored stored -> {
+        changed = 1;
+        done = stored.lease() == KvEntry.NO_LEASE ? Kind.LASTING : done;
+      }
+      case TxnResult.Found _ -> {}
     }
     if (changed > 0) {
       if (firstKey == null || done.compareTo(kind) < 0) {

@@ -20,28 +20,24 @@ final class ChangeDescription {
 
   static JsonObject of(AuthChange change, AuthState after) {
     ChangeDescription json = new ChangeDescription();
-    if (change instanceof AuthChange.Enable) {
-      json.fields.add("root_users", roots(after));
-    } else if (change instanceof AuthChange.AddUser add) {
-      json.put("user", add.name());
-    } else if (change instanceof AuthChange.DeleteUser delete) {
-      json.put("user", delete.name());
-    } else if (change instanceof AuthChange.ChangePassword password) {
-      json.put("user", password.name());
-    } else if (change instanceof AuthChange.GrantRole grant) {
-      json.put("user", grant.user()).put("role", grant.role());
-    } else if (change instanceof AuthChange.RevokeRole revoke) {
-      json.put("user", revoke.user()).put("role", revoke.role());
-    } else if (change instanceof AuthChange.AddRole add) {
-      json.put("role", add.name());
-    } else if (change instanceof AuthChange.DeleteRole delete) {
-      json.put("role", delete.name());
-    } else if (change instanceof AuthChange.GrantPermission grant) {
-      Permission granted = grant.permission();
-      json.put("role", grant.role()).putRange(granted.key(), granted.rangeEnd());
-      json.put("access", granted.access().name());
-    } else if (change instanceof AuthChange.RevokePermission revoke) {
-      json.put("role", revoke.role()).putRange(revoke.key(), revoke.rangeEnd());
+    switch (change) {
+      case AuthChange.Enable _ -> json.fields.add("root_users", roots(after));
+      case AuthChange.AddUser(String name, _) -> json.put("user", name);
+      case AuthChange.DeleteUser(String name) -> json.put("user", name);
+      case AuthChange.ChangePassword(String name, _) -> json.put("user", name);
+      case AuthChange.GrantRole(String user, String role) ->
+          json.put("user", user).put("role", role);
+      case AuthChange.RevokeRole(String user, String role) ->
+          json.put("user", user).put("role", role);
+      case AuthChange.AddRole(String name) -> json.put("role", name);
+      case AuthChange.DeleteRole(String name) -> json.put("role", name);
+      case AuthChange.GrantPermission(String role, Permission granted) -> {
+        json.put("role", role).putRange(granted.key(), granted.rangeEnd());
+        json.put("access", granted.access().name());
+      }
+      case AuthChange.RevokePermission revoke ->
+          json.put("role", revoke.role()).putRange(revoke.key(), revoke.rangeEnd());
+      case AuthChange.Disable _, AuthChange.RotateTokenKey _ -> {}
     }
     return json.fields;
   }

@@ -1,7 +1,7 @@
 package raftkv.service.auth;
 
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Bytes;
@@ -20,7 +20,7 @@ final class LoginThrottle {
   static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(15);
 
   /** In the order of their last failure. */
-  private final Map<Bytes, Failures> bySource = new LinkedHashMap<>();
+  private final SequencedMap<Bytes, Failures> bySource = new LinkedHashMap<>();
 
   private static final class Failures {
     int count;
@@ -53,7 +53,7 @@ final class LoginThrottle {
     bySource.remove(source);
     bySource.put(source, failures);
     if (bySource.size() > MAX_TRACKED) {
-      bySource.remove(bySource.keySet().iterator().next());
+      bySource.pollFirstEntry();
     }
   }
 

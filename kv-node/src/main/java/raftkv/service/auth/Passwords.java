@@ -5,7 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -44,13 +45,13 @@ final class Passwords {
   private final LoginThrottle throttle = new LoginThrottle();
 
   /** Digests of the checks that succeeded, least recently used first. */
-  private final Set<Bytes> matching = new LinkedHashSet<>();
+  private final SequencedSet<Bytes> matching = new LinkedHashSet<>();
 
   /**
    * The guesses that the throttle has counted, least recently used first. True if one is known to
    * be wrong; false while it is being checked, or if the queue has refused it.
    */
-  private final Map<Bytes, Boolean> guesses = new LinkedHashMap<>(16, 0.75f, true);
+  private final SequencedMap<Bytes, Boolean> guesses = new LinkedHashMap<>(16, 0.75f, true);
 
   private final Map<Bytes, SharedCheck> inFlight = new LinkedHashMap<>();
   private int waiting;
@@ -140,7 +141,7 @@ final class Passwords {
     }
     throttle.guessed(source, startNanos);
     if (guesses.size() > MAX_CACHED) {
-      guesses.remove(guesses.keySet().iterator().next());
+      guesses.pollFirstEntry();
     }
     return true;
   }
@@ -187,7 +188,7 @@ final class Passwords {
   private void onChecked(Bytes check, Outcome<Boolean> outcome) {
     inFlight.remove(check);
     if (isMatch(outcome) && matching.add(check) && matching.size() > MAX_CACHED) {
-      matching.remove(matching.iterator().next());
+      matching.removeFirst();
     }
   }
 

@@ -5,7 +5,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.function.Consumer;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
@@ -34,7 +34,7 @@ final class Lines {
   final EventLoop loop;
   final int maxKeys;
   private final Map<Bytes, WaitingLine> byName = new LinkedHashMap<>();
-  private final Set<Task> due = new LinkedHashSet<>();
+  private final SequencedSet<Task> due = new LinkedHashSet<>();
   private boolean scheduled;
   private long keys;
   private long nameBytes;
@@ -110,7 +110,7 @@ final class Lines {
 
   private void advanceDue() {
     for (int i = 0; i < STEPS_PER_TURN && !due.isEmpty(); i++) {
-      Task task = due.iterator().next();
+      Task task = due.getFirst();
       due.remove(task);
       try {
         task.advance();

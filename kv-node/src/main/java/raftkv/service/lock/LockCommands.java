@@ -81,10 +81,12 @@ public final class LockCommands {
   }
 
   static Place entered(Bytes key, KvAnswer result) {
-    TxnResult step = ((Txn.Done) result).result().results().get(0);
-    return step instanceof TxnResult.Stored stored
-        ? new Place(key, stored.createIndex())
-        : Place.of(((TxnResult.Found) step).range().entries().get(0));
+    return switch (((Txn.Done) result).result().results().getFirst()) {
+      case TxnResult.Stored stored -> new Place(key, stored.createIndex());
+      case TxnResult.Found(var range) -> Place.of(range.entries().getFirst());
+      case TxnResult.Removed _, TxnResult.Branch _ ->
+          throw new IllegalStateException("entering a queue puts or reads one key");
+    };
   }
 
   /**

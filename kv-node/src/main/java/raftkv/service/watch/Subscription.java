@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
@@ -71,7 +72,7 @@ public final class Subscription extends Subscriber {
   private final Confirmation local = new Confirmation(new ReadRequest.Stale(0, 0));
 
   /** The watches that may have something to send, in the order in which they will. */
-  private final Set<ClientWatch> due = new LinkedHashSet<>();
+  private final SequencedSet<ClientWatch> due = new LinkedHashSet<>();
 
   /** The messages that will share the next load, bounded by the window of the allowance. */
   private final List<EventMessage> unloaded = new ArrayList<>();
@@ -259,11 +260,11 @@ public final class Subscription extends Subscriber {
 
   /** Nothing may come between the fragments of a revision: clients join adjacent messages. */
   private boolean isInRevision() {
-    return !due.isEmpty() && due.iterator().next().isInRevision();
+    return !due.isEmpty() && due.getFirst().isInRevision();
   }
 
   private void serveNextWatch(Quota quota) {
-    ClientWatch watch = due.iterator().next();
+    ClientWatch watch = due.getFirst();
     watch.sendNext(quota);
     if (!blocked && !watch.isInRevision() && due.remove(watch) && watch.hasUnread()) {
       due.add(watch);

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.SequencedSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import raftkv.errors.Outcome;
@@ -42,7 +43,7 @@ public final class WatchRegistry {
   long heapBytes;
 
   private final Set<Subscriber> open = new LinkedHashSet<>();
-  private final Set<Subscriber> ready = new LinkedHashSet<>();
+  private final SequencedSet<Subscriber> ready = new LinkedHashSet<>();
 
   /** The watches of closed streams. A stream can have too many to close in one turn. */
   private final Queue<Set<ClientWatch>> closing = new ArrayDeque<>();
@@ -217,7 +218,7 @@ public final class WatchRegistry {
     watches.match(limits.stepsPerTurn());
     Quota quota = new Quota(limits.stepsPerTurn());
     for (; !ready.isEmpty() && !quota.isSpent(); quota.spendOperation()) {
-      Subscriber next = ready.iterator().next();
+      Subscriber next = ready.getFirst();
       ready.remove(next);
       serveOne(next, quota);
     }

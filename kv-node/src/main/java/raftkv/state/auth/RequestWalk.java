@@ -97,17 +97,18 @@ public final class RequestWalk {
   }
 
   private boolean allowsStep(TxnStep step) {
-    if (step instanceof TxnStep.Store store) {
-      if (store.lease() == TxnStep.LeaseChange.ATTACH) {
-        attached.add(store.leaseNumber());
+    return switch (step) {
+      case TxnStep.Store store -> {
+        if (store.lease() == TxnStep.LeaseChange.ATTACH) {
+          attached.add(store.leaseNumber());
+        }
+        yield allowsKey(store.key(), writing(store.withPrevious()));
       }
-      return allowsKey(store.key(), writing(store.withPrevious()));
-    } else if (step instanceof TxnStep.Remove remove) {
-      return rights.allows(remove.range(), writing(remove.withPrevious()));
-    } else if (step instanceof TxnStep.Read read) {
-      return rights.allows(read.query().range(), Access.READ);
-    }
-    return allowsBranches(((TxnStep.Nested) step).branches());
+      case TxnStep.Remove(var range, boolean withPrevious) ->
+          rights.allows(range, writing(withPrevious));
+      case TxnStep.Read(var query, _) -> rights.allows(query.range(), Access.READ);
+      case TxnStep.Nested(var branches) -> allowsBranches(branches);
+    };
   }
 
   private boolean allowsKey(Bytes key, Access access) {

@@ -29,7 +29,7 @@ final class AuthReader {
   void takeUser(ByteReader reader) {
     MalformedInput.unless(users.size() < head.users(), "a user is not expected");
     User user = User.read(reader);
-    requireAfter(user.name(), users.isEmpty() ? "" : users.get(users.size() - 1).name());
+    requireAfter(user.name(), users.isEmpty() ? "" : users.getLast().name());
     MalformedInput.unless(user.passwordIndex() <= head.revision(), "a user is too new");
     count(user.heapBytes());
     users.add(user);
@@ -38,7 +38,7 @@ final class AuthReader {
   void takeRole(ByteReader reader) {
     MalformedInput.unless(roles.size() < head.roles(), "a role is not expected");
     Role role = Role.read(reader);
-    requireAfter(role.name(), roles.isEmpty() ? "" : roles.get(roles.size() - 1).name());
+    requireAfter(role.name(), roles.isEmpty() ? "" : roles.getLast().name());
     count(role.heapBytes());
     roles.add(role);
   }

@@ -20,7 +20,7 @@ public record RangeResult(List<KvEntry> entries, long count, boolean hasMore) {
 
   /** The key of the last entry. There must be one. */
   public Bytes lastKey() {
-    return entries.get(entries.size() - 1).key();
+    return entries.getLast().key();
   }
 
   /** The same result with empty values. Entries are made when they are read. */

@@ -156,18 +156,22 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
 
   private static void addReadsAtApply(TxnStep step, boolean withResult, List<TxnStep.Read> reads) {
     KeyRange returned = rangeReturned(step);
-    if (step instanceof TxnStep.Nested nested) {
-      nested.branches().addReadsAtApply(withResult, reads);
-    } else if (step instanceof TxnStep.Store store && store.keepsValue()) {
-      reads.add(readAll(KeyRange.only(store.key()), 0));
-    } else if (step instanceof TxnStep.Read read) {
-      if (returned != null && read.query().order().by() == RangeQuery.By.VALUE) {
-        reads.add(readAll(returned, read.atIndex()));
-      } else if (withResult && read.query().content() == RangeQuery.Content.ENTRIES) {
-        reads.add(read);
+    switch (step) {
+      case TxnStep.Nested(var branches) -> branches.addReadsAtApply(withResult, reads);
+      case TxnStep.Store store when store.keepsValue() ->
+          reads.add(readAll(KeyRange.only(store.key()), 0));
+      case TxnStep.Read read -> {
+        if (returned != null && read.query().order().by() == RangeQuery.By.VALUE) {
+          reads.add(readAll(returned, read.atIndex()));
+        } else if (withResult && read.query().content() == RangeQuery.Content.ENTRIES) {
+          reads.add(read);
+        }
       }
-    } else if (withResult && returned != null) {
-      reads.add(readAll(returned, 0));
+      case TxnStep.Store _, TxnStep.Remove _ -> {
+        if (withResult && returned != null) {
+          reads.add(readAll(returned, 0));
+        }
+      }
     }
   }
 
@@ -206,15 +210,14 @@ public record TxnBranches(List<Compare> conditions, List<TxnStep> then, List<Txn
   private static @Nullable KeyRange span(List<TxnStep> steps, @Nullable KeyRange earlier) {
     KeyRange span = earlier;
     for (TxnStep step : steps) {
-      if (step instanceof TxnStep.Store store) {
-        span = span(span, KeyRange.only(store.key()));
-      } else if (step instanceof TxnStep.Remove remove) {
-        span = span(span, remove.range());
-      } else if (step instanceof TxnStep.Read read) {
-        span = span(span, read.query().range());
-      } else {
-        span = span(span, ((TxnStep.Nested) step).branches().span());
-      }
+      KeyRange keys =
+          switch (step) {
+            case TxnStep.Store store -> KeyRange.only(store.key());
+            case TxnStep.Remove(var range, _) -> range;
+            case TxnStep.Read(var query, _) -> query.range();
+            case TxnStep.Nested(var branches) -> branches.span();
+          };
+      span = span(span, keys);
     }
     return span;
   }

@@ -132,14 +132,14 @@ public sealed interface TxnResult {
 
     private void addParts(List<List<KvEntry>> parts) {
       for (TxnResult result : results) {
-        if (result instanceof Stored stored && stored.previous() != null) {
-          parts.add(List.of(stored.previous()));
-        } else if (result instanceof Removed removed && !removed.previous().isEmpty()) {
-          parts.add(removed.previous());
-        } else if (result instanceof Found found && !found.range().entries().isEmpty()) {
-          parts.add(found.range().entries());
-        } else if (result instanceof Branch nested) {
-          nested.addParts(parts);
+        switch (result) {
+          case Stored stored when stored.previous() != null ->
+              parts.add(List.of(stored.previous()));
+          case Removed removed when !removed.previous().isEmpty() -> parts.add(removed.previous());
+          case Found found when !found.range().entries().isEmpty() ->
+              parts.add(found.range().entries());
+          case Branch nested -> nested.addParts(parts);
+          case Stored _, Removed _, Found _ -> {}
         }
       }
     }

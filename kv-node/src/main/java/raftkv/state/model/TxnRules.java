@@ -167,12 +167,11 @@ public final class TxnRules {
   private static Changes changes(List<TxnStep> steps) throws Rejection {
     Changes all = new Changes();
     for (TxnStep step : steps) {
-      if (step instanceof TxnStep.Store store) {
-        all.store(KvEntry.exact(store.key()));
-      } else if (step instanceof TxnStep.Remove remove) {
-        all.remove(remove.range());
-      } else if (step instanceof TxnStep.Nested nested) {
-        all = all.and(changes(nested.branches()));
+      switch (step) {
+        case TxnStep.Store store -> all.store(KvEntry.exact(store.key()));
+        case TxnStep.Remove(var range, _) -> all.remove(range);
+        case TxnStep.Nested(var branches) -> all = all.and(changes(branches));
+        case TxnStep.Read _ -> {}
       }
     }
     return all;

@@ -138,7 +138,7 @@ public final class DroppedDeletes {
     }
     keys.sort(Arrays::compareUnsigned);
     byte[] lowest = keys.get(0);
-    byte[] highest = keys.get(keys.size() - 1);
+    byte[] highest = keys.getLast();
     int shared = Arrays.mismatch(lowest, highest);
     int cut = 1;
     while (cut < keys.size() && Arrays.mismatch(lowest, keys.get(cut)) > shared) {
@@ -220,7 +220,7 @@ public final class DroppedDeletes {
   }
 
   private static List<List<Deleted>> groupsOf(List<Deleted> neighbors) {
-    byte[] last = neighbors.get(neighbors.size() - 1).keys.from();
+    byte[] last = neighbors.getLast().keys.from();
     int at = Arrays.mismatch(neighbors.get(0).keys.from(), last);
     Map<Integer, List<Deleted>> groups = new TreeMap<>();
     for (Deleted deleted : neighbors) {

@@ -3,7 +3,7 @@ package raftkv.state.watch;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.Queue;
-import java.util.Set;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 import raftkv.raft.Check;
 import raftkv.state.KvStateMachine;
@@ -38,7 +38,7 @@ public final class Watches {
   int backlogs;
 
   /** The watches whose proof is under way, in the order in which they continue. */
-  final Set<Watch> proving = new LinkedHashSet<>();
+  final SequencedSet<Watch> proving = new LinkedHashSet<>();
 
   /** The state must have a history by the time a watch is opened. */
   public Watches(KvStateMachine machine) {
@@ -180,7 +180,7 @@ public final class Watches {
   /** Continues the proofs in rotation, so that a large range does not hold up the others. */
   private void prove(History.View history, Quota quota) {
     for (int left = proving.size(); left > 0 && !quota.isSpent(); left--) {
-      Watch watch = proving.iterator().next();
+      Watch watch = proving.getFirst();
       proving.remove(watch);
       GapProof proof = Check.present(watch.proof, "the watch has a proof");
       Pass pass = Check.present(watch.pass, "a proof follows the history");

@@ -147,7 +147,7 @@ public record SnapshotSalvage(Disk disk, String name, LogPosition position) {
   /** The greatest possible length of a chunk at that offset. */
   private static int room(DiskFile file, long offset) throws IOException {
     long rest = file.sizeBytes() - offset - ChunkHeader.HEAD_BYTES;
-    return (int) Math.max(0, Math.min(ChunkHeader.MAX_BYTES, rest));
+    return Math.clamp(rest, 0, ChunkHeader.MAX_BYTES);
   }
 
   private @Nullable StateHash hashInFooter(DiskFile file, long offset) {

@@ -152,14 +152,14 @@ final class ValueBatch {
 
   /** Returns false if the wave is full, which it is with half as many reads of the largest size. */
   private boolean add(Placed value, List<Read> wave, int depth) {
-    if (wave.isEmpty() || !wave.get(wave.size() - 1).reaches(value)) {
+    if (wave.isEmpty() || !wave.getLast().reaches(value)) {
       long bytes = wave.stream().mapToLong(Read::length).sum();
       if (wave.size() == depth || bytes + BLOCK_BYTES > (long) depth * MAX_READ_BYTES / 2) {
         return false;
       }
       wave.add(new Read(value.location));
     }
-    wave.get(wave.size() - 1).add(value);
+    wave.getLast().add(value);
     return true;
   }
 

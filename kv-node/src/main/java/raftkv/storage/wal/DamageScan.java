@@ -51,7 +51,7 @@ final class DamageScan {
   /** Reads the intact parts of the log in those segments, which are in ascending order. */
   LogFragments scan(List<Long> numbers) {
     long first = numbers.isEmpty() ? 1 : numbers.get(0);
-    long last = numbers.isEmpty() ? 1 : numbers.get(numbers.size() - 1);
+    long last = numbers.isEmpty() ? 1 : numbers.getLast();
     // Found first, because a full heap has no room for two segments.
     long lastEntered = lastEntered(numbers);
     for (long number = first; number <= last; number++) {

@@ -222,7 +222,7 @@ public final class LogRecovery {
       }
       before = Unforced.of(segment, end);
     }
-    long missing = numbers.get(numbers.size() - 1) + 1;
+    long missing = numbers.getLast() + 1;
     throw Segments.damaged(
         disk.describe(Segments.name(missing)),
         0,

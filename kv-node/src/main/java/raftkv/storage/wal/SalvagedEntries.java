@@ -37,11 +37,10 @@ final class SalvagedEntries implements LogFragments.Store {
 
   /** Records where an intact entry is. */
   synchronized void found(LogEntry entry, long segment, int offset) {
-    if (runs.isEmpty()
-        || !runs.get(runs.size() - 1).continuesWith(segment, entry.index(), entry.term())) {
+    if (runs.isEmpty() || !runs.getLast().continuesWith(segment, entry.index(), entry.term())) {
       runs.add(new EntryRun(segment, entry.term(), entry.index()));
     }
-    runs.get(runs.size() - 1).add(offset, entry.sizeBytes());
+    runs.getLast().add(offset, entry.sizeBytes());
     if (entry.kind() != EntryKind.COMMAND) {
       controlEntries.add(EntryReader.copyAt(entry.encoded().array(), entry.encoded().offset()));
     }

@@ -52,7 +52,7 @@ public final class WalDump {
       dump.segment(numbers.get(i), numbers.subList(i + 1, numbers.size()));
     }
     if (dump.closed) {
-      dump.missing(numbers.get(numbers.size() - 1) + 1);
+      dump.missing(numbers.getLast() + 1);
     }
     return numbers.size();
   }

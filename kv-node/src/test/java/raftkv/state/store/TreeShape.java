@@ -19,10 +19,9 @@ public final class TreeShape {
     if (depth > 0) {
       require(node.size >= Node.MIN && node.size <= Node.MAX, "fill");
     }
-    if (node instanceof Leaf leaf) {
-      checkLeaf(leaf, depth, from, end);
-    } else {
-      checkInner((Inner) node, depth, from, end);
+    switch (node) {
+      case Leaf leaf -> checkLeaf(leaf, depth, from, end);
+      case Inner inner -> checkInner(inner, depth, from, end);
     }
   }
 

@@ -77,7 +77,7 @@ final class SnapshotCrashTest {
     }
 
     private void reported() {
-      StateHash last = allowed.get(allowed.size() - 1);
+      StateHash last = allowed.getLast();
       allowed.clear();
       allowed.add(last);
     }

@@ -82,7 +82,7 @@ final class NoDeadEndTest {
       }
       append(bytes);
       index += bytes - largeBytes;
-      Usage last = log.remove(log.size() - 1);
+      Usage last = log.removeLast();
       log.add(new Usage(last.file(), FILE, last.live() + largeBytes));
       prepare();
       return true;

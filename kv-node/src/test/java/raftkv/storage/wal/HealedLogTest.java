@@ -172,7 +172,7 @@ final class HealedLogTest {
   }
 
   private static LogPosition lastOf(List<LogEntry> entries) {
-    return entries.get(entries.size() - 1).position();
+    return entries.getLast().position();
   }
 
   private static int nextRecord(byte[] file, int behind) {

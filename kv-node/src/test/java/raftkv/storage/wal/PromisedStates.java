@@ -65,7 +65,7 @@ public final class PromisedStates {
 
   /** The write was passed to the log. */
   public void appended(Write write) {
-    State before = states.get(states.size() - 1);
+    State before = states.getLast();
     List<LogEntry> entries = new ArrayList<>(before.entries);
     LogPosition base = before.base;
     SnapshotMeta reset = write.reset();
@@ -129,6 +129,6 @@ public final class PromisedStates {
 
   /** The state that a start must find if nothing was lost. */
   State last() {
-    return states.get(states.size() - 1);
+    return states.getLast();
   }
 }

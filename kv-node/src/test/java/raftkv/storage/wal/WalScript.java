@@ -86,7 +86,7 @@ final class WalScript {
     }
     node.run();
     long last = writes[writes.length - 1].ticket();
-    if (!node.persisted.isEmpty() && node.persisted.get(node.persisted.size() - 1) == last) {
+    if (!node.persisted.isEmpty() && node.persisted.getLast() == last) {
       states.allPromised();
     }
   }

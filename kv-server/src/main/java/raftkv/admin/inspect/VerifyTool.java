@@ -399,19 +399,22 @@ public record VerifyTool(
   private static boolean start(DirectoryRecovery contents, Replay replay, Printer printer) {
     LogEnd end = LogEnd.of(contents);
     List<LogEntry> controlEntries;
-    if (contents instanceof DirectoryRecovery.Damaged damaged) {
-      fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(damaged.failure().getMessage()));
-      if (!contents.opensAlone()) {
-        return false;
+    switch (contents) {
+      case DirectoryRecovery.Damaged damaged -> {
+        fault(printer, ExitCode.DAMAGED, LOG, String.valueOf(damaged.failure().getMessage()));
+        if (!contents.opensAlone()) {
+          return false;
+        }
+        LogFragments log = damaged.log().fragments();
+        long entries = log.last().index() - log.base().index();
+        log(log.base(), entries, log.commitIndex(), log.hardState(), end, printer);
+        controlEntries = log.controlEntries();
       }
-      LogFragments log = damaged.log().fragments();
-      long entries = log.last().index() - log.base().index();
-      log(log.base(), entries, log.commitIndex(), log.hardState(), end, printer);
-      controlEntries = log.controlEntries();
-    } else {
-      DurableState log = ((DirectoryRecovery.Intact) contents).durable();
-      log(log.base(), log.entries().size(), log.commitIndex(), log.hardState(), end, printer);
-      controlEntries = log.entries().controlEntries();
+      case DirectoryRecovery.Intact intact -> {
+        DurableState log = intact.durable();
+        log(log.base(), log.entries().size(), log.commitIndex(), log.hardState(), end, printer);
+        controlEntries = log.entries().controlEntries();
+      }
     }
     try {
       replay.apply(contents, end.last().index() - end.uncommitted());

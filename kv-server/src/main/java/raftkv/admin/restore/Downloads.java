@@ -93,7 +93,7 @@ public final class Downloads implements AutoCloseable {
     List<Input> inputs = new ArrayList<>();
     for (String id : ids) {
       Contents contents = opened.contentsOf(opened.root.child(id));
-      if (id.equals(ids.get(ids.size() - 1))) {
+      if (id.equals(ids.getLast())) {
         inputs.add(opened.input(id, options, null));
       } else if (contents.hasBase() || contents.newestBackup() != null) {
         inputs.add(opened.newestInput(id, options, null));

@@ -17,9 +17,10 @@ import raftkv.storage.wal.RecoveredLog;
  */
 public record LogEnd(LogPosition last, long uncommitted) {
   public static LogEnd of(DirectoryRecovery contents) {
-    return contents instanceof DirectoryRecovery.Damaged damaged
-        ? of(damaged.log().fragments())
-        : of(contents.snapshot(), ((DirectoryRecovery.Intact) contents).log());
+    return switch (contents) {
+      case DirectoryRecovery.Damaged damaged -> of(damaged.log().fragments());
+      case DirectoryRecovery.Intact intact -> of(intact.snapshot(), intact.log());
+    };
   }
 
   private static LogEnd of(@Nullable SnapshotMeta snapshot, RecoveredLog log) {

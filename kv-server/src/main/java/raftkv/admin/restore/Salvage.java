@@ -118,7 +118,7 @@ final class Salvage {
     }
     if (!isSoleVoter() && !log.doubtful().isEmpty()) {
       // Only a leader of another node truncates a log.
-      long index = log.doubtful().get(log.doubtful().size() - 1).lastIndex();
+      long index = log.doubtful().getLast().lastIndex();
       notes.accept("warning: a lost record may have replaced entries up to " + index);
       unknownAt = Math.max(unknownAt, lastIndex() + 1);
     }

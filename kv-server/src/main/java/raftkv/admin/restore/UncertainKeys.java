@@ -64,19 +64,19 @@ final class UncertainKeys {
     }
 
     private void visit(TxnStep step) {
-      if (step instanceof TxnStep.Store store) {
-        add(store.key(), true);
-        conditional |=
-            store.keepsValue()
-                || store.lease() == TxnStep.LeaseChange.KEEP
-                || store.lease() == TxnStep.LeaseChange.ATTACH;
-      } else if (step instanceof TxnStep.Remove remove) {
-        machine.now().scan(remove.range(), false, entry -> add(entry.key(), false));
-      } else if (step instanceof TxnStep.Nested nested) {
-        visit(nested.branches());
-      } else {
+      switch (step) {
+        case TxnStep.Store store -> {
+          add(store.key(), true);
+          conditional |=
+              store.keepsValue()
+                  || store.lease() == TxnStep.LeaseChange.KEEP
+                  || store.lease() == TxnStep.LeaseChange.ATTACH;
+        }
+        case TxnStep.Remove(var range, _) ->
+            machine.now().scan(range, false, entry -> add(entry.key(), false));
+        case TxnStep.Nested(var branches) -> visit(branches);
         // A read of an earlier revision can get the whole transaction rejected.
-        conditional |= ((TxnStep.Read) step).atIndex() != 0;
+        case TxnStep.Read(_, long atIndex) -> conditional |= atIndex != 0;
       }
     }
 

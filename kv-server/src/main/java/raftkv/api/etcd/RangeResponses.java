@@ -131,18 +131,18 @@ final class RangeResponses {
   }
 
   private static WireMessage operation(TxnResult result, ResponseHeader header) {
-    if (result instanceof TxnResult.Stored stored) {
-      return put(stored, header).asField(ResponseOp.RESPONSE_PUT_FIELD_NUMBER);
-    }
-    if (result instanceof TxnResult.Removed removed) {
-      return delete(removed, header).asField(ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER);
-    }
-    if (result instanceof TxnResult.Found found) {
+    return switch (result) {
+      case TxnResult.Stored stored ->
+          put(stored, header).asField(ResponseOp.RESPONSE_PUT_FIELD_NUMBER);
+      case TxnResult.Removed removed ->
+          delete(removed, header).asField(ResponseOp.RESPONSE_DELETE_RANGE_FIELD_NUMBER);
       // A read of keys only has dropped the values already.
-      return range(found.range(), false, header).asField(ResponseOp.RESPONSE_RANGE_FIELD_NUMBER);
-    }
-    // As in etcd, the header of a nested transaction is empty.
-    return branch((TxnResult.Branch) result, ResponseHeader.getDefaultInstance(), header)
-        .asField(ResponseOp.RESPONSE_TXN_FIELD_NUMBER);
+      case TxnResult.Found(var range) ->
+          range(range, false, header).asField(ResponseOp.RESPONSE_RANGE_FIELD_NUMBER);
+      // As in etcd, the header of a nested transaction is empty.
+      case TxnResult.Branch nested ->
+          branch(nested, ResponseHeader.getDefaultInstance(), header)
+              .asField(ResponseOp.RESPONSE_TXN_FIELD_NUMBER);
+    };
   }
 }

@@ -25,17 +25,15 @@ final class TxnResults {
 
   private static OperationResult result(TxnResult result) {
     OperationResult.Builder message = OperationResult.newBuilder();
-    if (result instanceof TxnResult.Stored stored) {
-      message.setPut(put(stored));
-    } else if (result instanceof TxnResult.Removed removed) {
-      message.setDelete(delete(removed));
-    } else if (result instanceof TxnResult.Found found) {
-      message.setRead(read(found));
-    } else if (result instanceof TxnResult.Branch nested) {
-      message.setTxn(
-          raftkv.proto.kv.v1.TxnResult.newBuilder()
-              .setSucceeded(nested.succeeded())
-              .addAllResults(of(nested)));
+    switch (result) {
+      case TxnResult.Stored stored -> message.setPut(put(stored));
+      case TxnResult.Removed removed -> message.setDelete(delete(removed));
+      case TxnResult.Found found -> message.setRead(read(found));
+      case TxnResult.Branch nested ->
+          message.setTxn(
+              raftkv.proto.kv.v1.TxnResult.newBuilder()
+                  .setSucceeded(nested.succeeded())
+                  .addAllResults(of(nested)));
     }
     return message.build();
   }

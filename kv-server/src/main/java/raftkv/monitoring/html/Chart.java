@@ -32,7 +32,7 @@ public record Chart(int minutes, List<Double> markers) {
    */
   public record Series(String name, List<Point> points) {
     double latest() {
-      return points.isEmpty() ? Double.NaN : points.get(points.size() - 1).value;
+      return points.isEmpty() ? Double.NaN : points.getLast().value;
     }
 
     boolean hasValueAt(int index) {

@@ -422,7 +422,7 @@ final class RestoreToolTest {
     try (Stream<Path> files = Files.list(directory)) {
       List<Path> snapshots =
           files.filter(file -> file.toString().endsWith(".snap")).sorted().toList();
-      return snapshots.get(snapshots.size() - 1);
+      return snapshots.getLast();
     }
   }
 }

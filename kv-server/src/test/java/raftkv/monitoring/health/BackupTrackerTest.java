@@ -408,7 +408,7 @@ class BackupTrackerTest {
 
     monitor.refresh(first -> {
       backups.backupCompleted();
-      monitor.refresh(second -> seen.add(saved.get(saved.size() - 1).lastBackupMillis()));
+      monitor.refresh(second -> seen.add(saved.getLast().lastBackupMillis()));
     });
     monitor.check();
 

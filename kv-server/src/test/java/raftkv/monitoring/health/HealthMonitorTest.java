@@ -68,7 +68,7 @@ class HealthMonitorTest {
     List<CompletableFuture<Observation>> polls = new ArrayList<>();
     monitor.follow(() -> {
       polls.add(new CompletableFuture<>());
-      return polls.get(polls.size() - 1);
+      return polls.getLast();
     });
 
     checkAfter(1_000);

@@ -160,17 +160,15 @@ public final class AccessChecker {
   }
 
   private boolean allows(Principal caller, TxnStep step) {
-    if (step instanceof TxnStep.Nested nested) {
-      return allows(caller, nested.branches());
-    } else if (step instanceof TxnStep.Read read) {
-      return now.may(caller, Access.READ, read.query().range());
-    } else if (step instanceof TxnStep.Remove remove) {
-      return mayWrite(caller, remove.range(), remove.withPrevious());
-    }
-    TxnStep.Store store = (TxnStep.Store) step;
-    return mayWrite(caller, KeyRange.only(store.key()), store.withPrevious())
-        && (store.lease() != TxnStep.LeaseChange.ATTACH
-            || mayUseLease(caller, store.leaseNumber()));
+    return switch (step) {
+      case TxnStep.Nested(var branches) -> allows(caller, branches);
+      case TxnStep.Read(var query, _) -> now.may(caller, Access.READ, query.range());
+      case TxnStep.Remove(var range, boolean withPrevious) -> mayWrite(caller, range, withPrevious);
+      case TxnStep.Store store ->
+          mayWrite(caller, KeyRange.only(store.key()), store.withPrevious())
+              && (store.lease() != TxnStep.LeaseChange.ATTACH
+                  || mayUseLease(caller, store.leaseNumber()));
+    };
   }
 
   private boolean mayWrite(Principal caller, KeyRange range, boolean alsoReads) {

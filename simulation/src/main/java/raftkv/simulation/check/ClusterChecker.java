@@ -392,25 +392,28 @@ public final class ClusterChecker implements PortObserver, SimNetwork.Tap {
   }
 
   private void traceMessage(Envelope envelope) {
-    RaftMessage message = envelope.message();
-    if (message instanceof RaftMessage.AppendEntries append) {
-      traced(TraceEvent.APPEND, envelope, append.prev().index());
-    } else if (message instanceof RaftMessage.AppendEntriesReply reply) {
-      traced(TraceEvent.APPEND_REPLY, envelope, reply.matchIndex());
-    } else if (message instanceof RaftMessage.PreVote question) {
-      traced(TraceEvent.PRE_VOTE, envelope, question.prospectiveTerm());
-    } else if (message instanceof RaftMessage.PreVoteReply reply) {
-      eventCounts.count(EventCounts.Kind.PRE_VOTE_REFUSED, reply.granted() ? 0 : 1);
-      traced(TraceEvent.PRE_VOTE_REPLY, envelope, reply.granted() ? 1 : 0);
-    } else if (message instanceof RaftMessage.RequestVote request) {
-      traced(TraceEvent.REQUEST_VOTE, envelope, request.last().index());
-    } else if (message instanceof RaftMessage.RequestVoteReply reply) {
-      eventCounts.count(EventCounts.Kind.VOTE_REFUSED, reply.granted() ? 0 : 1);
-      traced(TraceEvent.REQUEST_VOTE_REPLY, envelope, reply.granted() ? 1 : 0);
-    } else {
-      boolean transfer = message instanceof RaftMessage.TimeoutNow;
-      eventCounts.count(EventCounts.Kind.TRANSFER_SENT, transfer ? 1 : 0);
-      traced(TraceEvent.OTHER_MESSAGE, envelope, transfer ? 1 : 2);
+    switch (envelope.message()) {
+      case RaftMessage.AppendEntries append ->
+          traced(TraceEvent.APPEND, envelope, append.prev().index());
+      case RaftMessage.AppendEntriesReply reply ->
+          traced(TraceEvent.APPEND_REPLY, envelope, reply.matchIndex());
+      case RaftMessage.PreVote(long term, _) -> traced(TraceEvent.PRE_VOTE, envelope, term);
+      case RaftMessage.PreVoteReply reply -> {
+        eventCounts.count(EventCounts.Kind.PRE_VOTE_REFUSED, reply.granted() ? 0 : 1);
+        traced(TraceEvent.PRE_VOTE_REPLY, envelope, reply.granted() ? 1 : 0);
+      }
+      case RaftMessage.RequestVote(var last, _) ->
+          traced(TraceEvent.REQUEST_VOTE, envelope, last.index());
+      case RaftMessage.RequestVoteReply(boolean granted, _) -> {
+        eventCounts.count(EventCounts.Kind.VOTE_REFUSED, granted ? 0 : 1);
+        traced(TraceEvent.REQUEST_VOTE_REPLY, envelope, granted ? 1 : 0);
+      }
+      case RaftMessage.TimeoutNow _ -> {
+        eventCounts.count(EventCounts.Kind.TRANSFER_SENT, 1);
+        traced(TraceEvent.OTHER_MESSAGE, envelope, 1);
+      }
+      case RaftMessage.ReadIndex _, RaftMessage.ReadIndexReply _ ->
+          traced(TraceEvent.OTHER_MESSAGE, envelope, 2);
     }
   }
 

@@ -57,18 +57,19 @@ final class DurabilityChecker {
     }
     checkTermsRise(envelope, durable.hardState().incarnation());
     RaftMessage message = envelope.message();
-    if (message instanceof RaftMessage.RequestVoteReply reply) {
-      checkVote(envelope, reply, durable.hardState());
-    } else if (message instanceof RaftMessage.RequestVote request) {
-      checkCandidate(envelope, request, durable);
-    } else if (message instanceof RaftMessage.AppendEntriesReply reply) {
-      checkAck(envelope, reply, durable);
-    } else if (message instanceof RaftMessage.AppendEntries append) {
-      checkLeader(envelope, append, durable);
-    } else if (message instanceof RaftMessage.PreVoteReply reply) {
-      checkIdentity(envelope, reply.identity(), durable.hardState());
-    } else if (message instanceof RaftMessage.ReadIndex question && question.identity() != null) {
-      checkIdentity(envelope, question.identity(), durable.hardState());
+    switch (message) {
+      case RaftMessage.RequestVoteReply reply -> checkVote(envelope, reply, durable.hardState());
+      case RaftMessage.RequestVote request -> checkCandidate(envelope, request, durable);
+      case RaftMessage.AppendEntriesReply reply -> checkAck(envelope, reply, durable);
+      case RaftMessage.AppendEntries append -> checkLeader(envelope, append, durable);
+      case RaftMessage.PreVoteReply reply ->
+          checkIdentity(envelope, reply.identity(), durable.hardState());
+      case RaftMessage.ReadIndex question when question.identity() != null ->
+          checkIdentity(envelope, question.identity(), durable.hardState());
+      case RaftMessage.ReadIndex _,
+          RaftMessage.ReadIndexReply _,
+          RaftMessage.PreVote _,
+          RaftMessage.TimeoutNow _ -> {}
     }
   }
 

@@ -60,30 +60,24 @@ public final class MemberRequestChecker {
     NodeId node = subjectOf(change);
     String address = configuration.addresses().getOrDefault(node, "");
     boolean replica = configuration.replicas().contains(node);
-    if (change instanceof MemberRequest.Add add) {
-      return address.equals(add.address()) && (add.replica() || !replica);
-    } else if (change instanceof MemberRequest.Replace replace) {
-      return address.equals(replace.address());
-    } else if (change instanceof MemberRequest.Update update) {
-      return address.equals(update.address());
-    } else if (change instanceof MemberRequest.Promote) {
-      return configuration.isMember(node) && !replica;
-    }
-    return !configuration.isMember(node);
+    return switch (change) {
+      case MemberRequest.Add add -> address.equals(add.address()) && (add.replica() || !replica);
+      case MemberRequest.Replace replace -> address.equals(replace.address());
+      case MemberRequest.Update update -> address.equals(update.address());
+      case MemberRequest.Promote _ -> configuration.isMember(node) && !replica;
+      case MemberRequest.Remove _ -> !configuration.isMember(node);
+    };
   }
 
   /** The member that a change concerns. The simulator's operators always name it. */
   public static NodeId subjectOf(MemberRequest.Change change) {
-    if (change instanceof MemberRequest.Add add) {
-      return Objects.requireNonNull(add.node());
-    } else if (change instanceof MemberRequest.Replace replace) {
-      return replace.node();
-    } else if (change instanceof MemberRequest.Update update) {
-      return update.node();
-    } else if (change instanceof MemberRequest.Promote promote) {
-      return promote.node();
-    }
-    return ((MemberRequest.Remove) change).node();
+    return switch (change) {
+      case MemberRequest.Add add -> Objects.requireNonNull(add.node());
+      case MemberRequest.Replace(var node, _) -> node;
+      case MemberRequest.Update(var node, _) -> node;
+      case MemberRequest.Promote(var node, _) -> node;
+      case MemberRequest.Remove(var node) -> node;
+    };
   }
 
   /** Checks that each committed change is explained by a request of its own. */

@@ -59,19 +59,21 @@ final class ReadRounds {
 
   void sent(Envelope envelope) {
     int from = envelope.from().value();
-    if (envelope.message() instanceof RaftMessage.AppendEntries append) {
-      if (terms[from] != envelope.term()) {
-        terms[from] = envelope.term();
-        rounds[from] = 0;
-        echoes[from] = new long[echoes.length];
+    switch (envelope.message()) {
+      case RaftMessage.AppendEntries append -> {
+        if (terms[from] != envelope.term()) {
+          terms[from] = envelope.term();
+          rounds[from] = 0;
+          echoes[from] = new long[echoes.length];
+        }
+        rounds[from] = Math.max(rounds[from], append.round());
       }
-      rounds[from] = Math.max(rounds[from], append.round());
-    } else if (envelope.message() instanceof RaftMessage.ReadIndex message) {
-      departures.put(
-          new Question(envelope.from(), envelope.to(), message.question()),
-          new Departure(envelope.term(), message.identity(), committed.lastIndex()));
-    } else if (envelope.message() instanceof RaftMessage.ReadIndexReply reply) {
-      checkAnswer(envelope, reply);
+      case RaftMessage.ReadIndex message ->
+          departures.put(
+              new Question(envelope.from(), envelope.to(), message.question()),
+              new Departure(envelope.term(), message.identity(), committed.lastIndex()));
+      case RaftMessage.ReadIndexReply reply -> checkAnswer(envelope, reply);
+      default -> {}
     }
   }
 

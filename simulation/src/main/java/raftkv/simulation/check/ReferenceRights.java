@@ -44,48 +44,48 @@ final class ReferenceRights {
     next.userHasRole.addAll(userHasRole);
     next.permissions.addAll(permissions);
     next.enabled = enabled;
-    boolean applies = next.changeUsers(change, index) && next.changeRoles(change);
+    boolean applies = next.apply(change, index);
     boolean hasRoot = next.userHasRole.contains(List.of(ROOT, ROOT));
     return applies && (hasRoot || !next.enabled) ? next : null;
   }
 
-  private boolean changeUsers(AuthChange change, long index) {
-    if (change instanceof AuthChange.AddUser add) {
-      return users.put(add.name(), new Account(index, index)) == null;
-    } else if (change instanceof AuthChange.DeleteUser delete) {
-      userHasRole.removeIf(pair -> pair.get(0).equals(delete.name()));
-      return users.remove(delete.name()) != null;
-    } else if (change instanceof AuthChange.ChangePassword set) {
-      return users.computeIfPresent(set.name(), (name, old) -> new Account(old.createdAt, index))
-          != null;
-    } else if (change instanceof AuthChange.GrantRole grant) {
-      userHasRole.remove(List.of(grant.user(), grant.role()));
-      userHasRole.add(List.of(grant.user(), grant.role()));
-      return users.containsKey(grant.user())
-          && (grant.role().equals(ROOT) || roles.contains(grant.role()));
-    } else if (change instanceof AuthChange.RevokeRole revoke) {
-      return userHasRole.remove(List.of(revoke.user(), revoke.role()));
-    }
-    enabled =
-        change instanceof AuthChange.Enable || (enabled && !(change instanceof AuthChange.Disable));
-    return true;
-  }
-
-  private boolean changeRoles(AuthChange change) {
-    if (change instanceof AuthChange.AddRole add) {
-      return roles.add(add.name());
-    } else if (change instanceof AuthChange.DeleteRole delete) {
-      userHasRole.removeIf(pair -> pair.get(1).equals(delete.name()));
-      permissions.removeIf(each -> each.role().equals(delete.name()));
-      return roles.remove(delete.name());
-    } else if (change instanceof AuthChange.GrantPermission grant) {
-      revoke(grant.role(), grant.permission().key(), grant.permission().rangeEnd());
-      permissions.add(grant);
-      return roles.contains(grant.role());
-    } else if (change instanceof AuthChange.RevokePermission revoke) {
-      return revoke(revoke.role(), revoke.key(), revoke.rangeEnd());
-    }
-    return true;
+  // Kept whole: one table, in which a missing change fails to compile.
+  private boolean apply(AuthChange change, long index) {
+    return switch (change) {
+      case AuthChange.AddUser add -> users.put(add.name(), new Account(index, index)) == null;
+      case AuthChange.DeleteUser delete -> {
+        userHasRole.removeIf(pair -> pair.get(0).equals(delete.name()));
+        yield users.remove(delete.name()) != null;
+      }
+      case AuthChange.ChangePassword set ->
+          users.computeIfPresent(set.name(), (name, old) -> new Account(old.createdAt, index))
+              != null;
+      case AuthChange.GrantRole(String user, String role) -> {
+        userHasRole.remove(List.of(user, role));
+        userHasRole.add(List.of(user, role));
+        yield users.containsKey(user) && (role.equals(ROOT) || roles.contains(role));
+      }
+      case AuthChange.RevokeRole(String user, String role) ->
+          userHasRole.remove(List.of(user, role));
+      case AuthChange.Enable _, AuthChange.Disable _ -> {
+        enabled = change instanceof AuthChange.Enable;
+        yield true;
+      }
+      case AuthChange.AddRole(String name) -> roles.add(name);
+      case AuthChange.DeleteRole(String name) -> {
+        userHasRole.removeIf(pair -> pair.get(1).equals(name));
+        permissions.removeIf(each -> each.role().equals(name));
+        yield roles.remove(name);
+      }
+      case AuthChange.GrantPermission grant -> {
+        revoke(grant.role(), grant.permission().key(), grant.permission().rangeEnd());
+        permissions.add(grant);
+        yield roles.contains(grant.role());
+      }
+      case AuthChange.RevokePermission revoke ->
+          revoke(revoke.role(), revoke.key(), revoke.rangeEnd());
+      case AuthChange.RotateTokenKey _ -> true;
+    };
   }
 
   private boolean revoke(String role, Bytes key, Bytes end) {

@@ -117,42 +117,37 @@ final class ReferenceState {
   }
 
   private KvAnswer perform(KvCommand command, KvAnswer told) throws Rejection {
-    if (command instanceof Put put) {
-      KvEntry entry = store(text(put.key()), put.value(), KvEntry.NO_LEASE);
-      return new Put.Done(index, entry.createIndex(), entry.version(), false);
-    } else if (command instanceof Delete delete) {
-      return delete(text(delete.key()), delete.expectedModIndex());
-    } else if (command instanceof CompareAndSet swap) {
-      return swap(text(swap.key()), swap);
-    } else if (command instanceof Txn txn) {
-      return transact(txn, told);
-    } else if (command instanceof GrantLease grant) {
-      return grant(grant);
-    } else if (command instanceof RevokeLease revoke) {
-      return revoke(revoke.lease());
-    } else if (command instanceof EndLeases end) {
-      return end(end);
-    } else if (command instanceof LeaseTimes times) {
-      times.leases().forEach(this::storeTime);
-      return new LeaseTimes.Done(index, false);
-    } else if (command instanceof LeaseTick tick) {
-      silentMillis.replaceAll((id, left) -> Math.max(0, left - tick.elapsedMillis()));
-      tick.times().leases().forEach(this::storeTime);
-      return new LeaseTick.Done(index, silentMillis.size(), false);
-    } else if (command instanceof Compact compact) {
-      return compact(compact.oldest());
-    } else if (command instanceof RaiseLevel raise) {
-      return raise(raise.level(), raise.limits());
-    } else if (command instanceof SetLimits set) {
-      limits = modelLimits().with(set.change());
-      configure(members);
-      return new SetLimits.Done(index, false);
-    } else if (command instanceof TrimHistory trim) {
-      return trim(trim.oldest());
-    } else if (command instanceof ForgetClientIds) {
-      return new ForgetClientIds.Done(index, false);
-    }
-    throw new IllegalStateException("no model of " + command);
+    return switch (command) {
+      case Put put -> {
+        KvEntry entry = store(text(put.key()), put.value(), KvEntry.NO_LEASE);
+        yield new Put.Done(index, entry.createIndex(), entry.version(), false);
+      }
+      case Delete delete -> delete(text(delete.key()), delete.expectedModIndex());
+      case CompareAndSet swap -> swap(text(swap.key()), swap);
+      case Txn txn -> transact(txn, told);
+      case GrantLease grant -> grant(grant);
+      case RevokeLease revoke -> revoke(revoke.lease());
+      case EndLeases end -> end(end);
+      case LeaseTimes times -> {
+        times.leases().forEach(this::storeTime);
+        yield new LeaseTimes.Done(index, false);
+      }
+      case LeaseTick tick -> {
+        silentMillis.replaceAll((id, left) -> Math.max(0, left - tick.elapsedMillis()));
+        tick.times().leases().forEach(this::storeTime);
+        yield new LeaseTick.Done(index, silentMillis.size(), false);
+      }
+      case Compact compact -> compact(compact.oldest());
+      case RaiseLevel raise -> raise(raise.level(), raise.limits());
+      case SetLimits set -> {
+        limits = modelLimits().with(set.change());
+        configure(members);
+        yield new SetLimits.Done(index, false);
+      }
+      case TrimHistory trim -> trim(trim.oldest());
+      case ForgetClientIds _ -> new ForgetClientIds.Done(index, false);
+      default -> throw new IllegalStateException("no model of " + command);
+    };
   }
 
   private KvAnswer revoke(long lease) throws Rejection {
@@ -370,16 +365,16 @@ final class ReferenceState {
     }
 
     private TxnResult perform(TxnStep step, @Nullable TxnResult told) throws Rejection {
-      if (step instanceof TxnStep.Nested nested) {
-        return run(nested.branches(), told);
-      } else if (step instanceof TxnStep.Remove remove) {
-        List<KvEntry> removed = within(entries, remove.range());
-        removed.forEach(entry -> ReferenceState.this.remove(text(entry.key())));
-        return new TxnResult.Removed(removed.size(), remove.withPrevious() ? removed : List.of());
-      } else if (step instanceof TxnStep.Read read) {
-        return read(read);
-      }
-      return store((TxnStep.Store) step, told);
+      return switch (step) {
+        case TxnStep.Nested(var branches) -> run(branches, told);
+        case TxnStep.Remove(var range, boolean withPrevious) -> {
+          List<KvEntry> removed = within(entries, range);
+          removed.forEach(entry -> ReferenceState.this.remove(text(entry.key())));
+          yield new TxnResult.Removed(removed.size(), withPrevious ? removed : List.of());
+        }
+        case TxnStep.Read read -> read(read);
+        case TxnStep.Store store -> store(store, told);
+      };
     }
 
     private TxnResult.Found read(TxnStep.Read read) throws Rejection {
@@ -615,7 +610,7 @@ final class ReferenceState {
 
   /** The index of the newest change, or of the raise of the level if there is none since. */
   long newest() {
-    long last = changes.isEmpty() ? 0 : changes.get(changes.size() - 1).index();
+    long last = changes.isEmpty() ? 0 : changes.getLast().index();
     return Math.max(last, raisedAt);
   }
 

@@ -49,8 +49,9 @@ public final class DirectClient {
   }
 
   private static Result resultOf(Reply reply) {
-    return reply instanceof Reply.Answered answered
-        ? new Result(null, answered.index())
-        : new Result(((Reply.Failed) reply).failure().reason(), 0);
+    return switch (reply) {
+      case Reply.Answered answered -> new Result(null, answered.index());
+      case Reply.Failed(_, var failure) -> new Result(failure.reason(), 0);
+    };
   }
 }

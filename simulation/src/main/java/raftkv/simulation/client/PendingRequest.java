@@ -54,22 +54,24 @@ final class PendingRequest {
   }
 
   private void perform(Step step) {
-    if (step instanceof Step.Send send) {
-      long timeout = Math.max(1, attempts.deadlineNanos() - now());
-      sender.send(
-          send.copy(),
-          send.endpoint(),
-          timeout,
-          (endpoint, reply) -> onReply(send.copy(), endpoint, reply));
-    } else if (step instanceof Step.Ask ask) {
-      client.ask(ask.endpoint());
-    } else if (step instanceof Step.OpenSession open) {
-      completion.openSession(open.sessionStart());
-      return;
-    } else if (step instanceof Step.Finish finish) {
-      end();
-      completion.finished(finish);
-      return;
+    switch (step) {
+      case Step.Send send ->
+          sender.send(
+              send.copy(),
+              send.endpoint(),
+              Math.max(1, attempts.deadlineNanos() - now()),
+              (endpoint, reply) -> onReply(send.copy(), endpoint, reply));
+      case Step.Ask ask -> client.ask(ask.endpoint());
+      case Step.Wait _ -> {}
+      case Step.OpenSession open -> {
+        completion.openSession(open.sessionStart());
+        return;
+      }
+      case Step.Finish finish -> {
+        end();
+        completion.finished(finish);
+        return;
+      }
     }
     if (!ended) {
       timer.cancel();
@@ -83,12 +85,15 @@ final class PendingRequest {
     if (ended) {
       return;
     }
-    if (reply instanceof Reply.Answered answer) {
-      end();
-      completion.answered(answer);
-    } else {
-      CopyFailure failure = ((Reply.Failed) reply).failure();
-      perform(attempts.onFailure(copy, failure, now()));
+    switch (reply) {
+      case Reply.Answered answer -> {
+        end();
+        completion.answered(answer);
+      }
+      case Reply.Failed failed -> {
+        CopyFailure failure = failed.failure();
+        perform(attempts.onFailure(copy, failure, now()));
+      }
     }
   }
 

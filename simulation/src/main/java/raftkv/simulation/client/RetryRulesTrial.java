@@ -79,16 +79,19 @@ public final class RetryRulesTrial {
       if (over) {
         return;
       }
-      if (step instanceof Step.Send send) {
-        send(send.copy());
-      } else if (step instanceof Step.OpenSession) {
-        check(!applied, "is repeated in another session");
-        perform(attempts.onNewSession(timeline.nowNanos()));
-        return;
-      } else if (step instanceof Step.Finish finish) {
-        over = true;
-        check(finish.outcome() != Outcome.NOT_APPLIED || !applied, "is reported as not applied");
-        return;
+      switch (step) {
+        case Step.Send send -> send(send.copy());
+        case Step.Wait _, Step.Ask _ -> {}
+        case Step.OpenSession _ -> {
+          check(!applied, "is repeated in another session");
+          perform(attempts.onNewSession(timeline.nowNanos()));
+          return;
+        }
+        case Step.Finish finish -> {
+          over = true;
+          check(finish.outcome() != Outcome.NOT_APPLIED || !applied, "is reported as not applied");
+          return;
+        }
       }
       timer.cancel();
       timer =

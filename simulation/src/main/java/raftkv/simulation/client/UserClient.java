@@ -3,7 +3,6 @@ package raftkv.simulation.client;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import raftkv.client.session.CopyFailure;
 import raftkv.client.session.Outcome;
 import raftkv.errors.Refusal;
 import raftkv.node.contract.ReadRequest;
@@ -102,17 +101,19 @@ final class UserClient {
 
   private void onReply(Write write, Reply reply) {
     AnswerChecker answers = users.shared.answers();
-    if (reply instanceof Reply.Answered answer) {
-      answers.applied(write.asked, (KvAnswer.Result) answer.result(), write.name);
-      users.remember(write.command);
-      return;
-    }
-    CopyFailure failure = ((Reply.Failed) reply).failure();
-    if (failure.reason().equals("SESSION_EXPIRED")) {
-      sessionStart = Math.max(sessionStart, failure.index());
-    } else if (DENIALS.contains(failure.reason()) && failure.outcome() == Outcome.NOT_APPLIED) {
-      // This has to hold for all copies, earlier and later ones (safety rules 14.3, 14.4).
-      answers.refused(write.asked, write.name, write.command);
+    switch (reply) {
+      case Reply.Answered answer -> {
+        answers.applied(write.asked, (KvAnswer.Result) answer.result(), write.name);
+        users.remember(write.command);
+      }
+      case Reply.Failed(_, var failure) when failure.reason().equals("SESSION_EXPIRED") ->
+          sessionStart = Math.max(sessionStart, failure.index());
+      case Reply.Failed(_, var failure) -> {
+        if (DENIALS.contains(failure.reason()) && failure.outcome() == Outcome.NOT_APPLIED) {
+          // This has to hold for all copies, earlier and later ones (safety rules 14.3, 14.4).
+          answers.refused(write.asked, write.name, write.command);
+        }
+      }
     }
   }
 

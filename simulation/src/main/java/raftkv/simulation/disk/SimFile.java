@@ -166,10 +166,10 @@ public final class SimFile {
    * Makes one sector of the last unforced write end in the middle, in the power cut that follows.
    */
   void tearSector(RandomGenerator random) {
-    if (unforced.isEmpty() || unforced.get(unforced.size() - 1).bytes.length == 0) {
+    if (unforced.isEmpty() || unforced.getLast().bytes.length == 0) {
       return;
     }
-    Unforced last = unforced.get(unforced.size() - 1);
+    Unforced last = unforced.getLast();
     byte[] torn = last.bytes.clone();
     int from = (int) Xoshiro256.between(random, 0, torn.length - 1L);
     Arrays.fill(torn, from, Math.min(torn.length, (from / SECTOR + 1) * SECTOR), (byte) 0);

@@ -104,7 +104,7 @@ final class ElectionServer {
       timeline.at(diskFreeNanos, () -> persisted(ticket));
     }
     if (!ready.committed().isEmpty()) {
-      node.applied(ready.committed().get(ready.committed().size() - 1).index());
+      node.applied(ready.committed().getLast().index());
     }
     network.accept(this, ready);
   }

@@ -53,24 +53,19 @@ final class Register {
 
   /** The state after the operation, or {@link #IMPOSSIBLE} if its answer does not fit the state. */
   int next(Operation operation, int state) {
-    Call call = operation.call();
-    if (call instanceof Call.Put put) {
-      return numberOf(put.value());
-    }
-    if (call instanceof Call.CompareAndSet swap) {
-      return nextOfSwap(swap, operation.answer(), state);
-    }
-    if (call instanceof Call.DeleteStored delete) {
-      return nextOfDelete(delete, operation.answer(), state);
-    }
-    if (operation.answer() instanceof Answer.Removed removed) {
-      return numberOf(removed.value()) == state ? ABSENT : IMPOSSIBLE;
-    }
-    if (operation.answer() instanceof Answer.Read read) {
-      return numberOf(read.value()) == state ? state : IMPOSSIBLE;
-    }
-    // A delete of unknown fate can take effect in every state.
-    return call instanceof Call.Delete ? ABSENT : IMPOSSIBLE;
+    return switch (operation.call()) {
+      case Call.Put(String value) -> numberOf(value);
+      case Call.CompareAndSet swap -> nextOfSwap(swap, operation.answer(), state);
+      case Call.DeleteStored delete -> nextOfDelete(delete, operation.answer(), state);
+      case Call.Delete _ when operation.answer() instanceof Answer.Removed removed ->
+          numberOf(removed.value()) == state ? ABSENT : IMPOSSIBLE;
+      // A delete of unknown fate can take effect in every state.
+      case Call.Delete _ -> ABSENT;
+      case Call.Get _ ->
+          operation.answer() instanceof Answer.Read read && numberOf(read.value()) == state
+              ? state
+              : IMPOSSIBLE;
+    };
   }
 
   private int nextOfSwap(Call.CompareAndSet swap, Answer answer, int state) {
@@ -109,12 +104,11 @@ final class Register {
   }
 
   private static @Nullable String valueIn(Answer answer) {
-    if (answer instanceof Answer.Read read) {
-      return read.value();
-    }
-    if (answer instanceof Answer.Refused refused) {
-      return refused.current();
-    }
-    return answer instanceof Answer.Removed removed ? removed.value() : null;
+    return switch (answer) {
+      case Answer.Read read -> read.value();
+      case Answer.Refused refused -> refused.current();
+      case Answer.Removed removed -> removed.value();
+      case Answer.Stored _, Answer.Unknown _ -> null;
+    };
   }
 }

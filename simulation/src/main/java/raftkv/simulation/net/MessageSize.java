@@ -12,17 +12,16 @@ final class MessageSize {
   private MessageSize() {}
 
   static int of(PeerMessage message) {
-    int bytes = SMALL_BYTES;
-    if (message instanceof PeerMessage.Core core
-        && core.envelope().message() instanceof RaftMessage.AppendEntries append) {
-      for (LogEntry entry : append.entries()) {
-        bytes += entry.sizeBytes();
-      }
-    } else if (message instanceof PeerMessage.ValueRequest request) {
-      bytes += request.versions().stream().mapToInt(each -> each.key().length() + Long.BYTES).sum();
-    } else if (message instanceof PeerMessage.ValueResponse response) {
-      bytes += response.values().stream().mapToInt(Bytes::length).sum();
-    }
-    return bytes;
+    return SMALL_BYTES
+        + switch (message) {
+          case PeerMessage.Core core
+              when core.envelope().message() instanceof RaftMessage.AppendEntries append ->
+              append.entries().stream().mapToInt(LogEntry::sizeBytes).sum();
+          case PeerMessage.ValueRequest(_, var versions) ->
+              versions.stream().mapToInt(each -> each.key().length() + Long.BYTES).sum();
+          case PeerMessage.ValueResponse(_, var values) ->
+              values.stream().mapToInt(Bytes::length).sum();
+          default -> 0;
+        };
   }
 }

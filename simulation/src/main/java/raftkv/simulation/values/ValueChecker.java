@@ -161,7 +161,7 @@ public final class ValueChecker implements DiskObserver {
     List<ValueHandle> needed = live();
     List<String> checkpoints = files.checkpoints();
     if (!checkpoints.isEmpty()) {
-      String newest = checkpoints.get(checkpoints.size() - 1);
+      String newest = checkpoints.getLast();
       if (disk.file(newest).isDamaged()) {
         return true;
       }
@@ -314,7 +314,7 @@ public final class ValueChecker implements DiskObserver {
     List<String> before = files.checkpoints();
     if (!before.isEmpty()) {
       Map<Integer, Long> fileByChecksum = new TreeMap<>();
-      for (ValueHandle handle : files.handlesIn(before.get(before.size() - 1))) {
+      for (ValueHandle handle : files.handlesIn(before.getLast())) {
         fileByChecksum.put(handle.checksum(), DiskValues.fileOf(handle));
       }
       for (ValueHandle handle : handles) {
