@@ -1,12 +1,6 @@
 # The first stage builds the distribution, with its bundled JRE; the second copies it into a minimal image.
 
-FROM maven:3.9-eclipse-temurin-25 AS build
-# The build needs a newer Maven than the image has.
-ARG MAVEN=3.10.3
-RUN --mount=type=cache,target=/root/.m2 \
-    mvn -B -q org.apache.maven.plugins:maven-dependency-plugin:3.11.0:unpack -DmarkersDirectory=/tmp \
-        -Dartifact=org.apache.maven:apache-maven:$MAVEN:tar.gz:bin -DoutputDirectory=/opt
-ENV PATH=/opt/apache-maven-$MAVEN/bin:$PATH
+FROM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /src
 # Maven's repository is a build cache, not a layer, so a changed pom downloads only the new dependencies.
 COPY . .

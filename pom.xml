@@ -36,6 +36,7 @@
     <!-- Of proto, kv-client and the starter, which run inside other people's applications. -->
     <library.release>17</library.release>
 
+    <!-- Not all artifacts of 1.87.0 resolve. -->
     <grpc.version>1.86.0</grpc.version>
     <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated classes refuse an older runtime, so this is the oldest protobuf that users of kv-client
@@ -52,6 +53,7 @@
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <spring-security.version>7.2.1</spring-security.version>
     <picocli.version>4.7.7</picocli.version>
+    <!-- The native jars of 2.6.0 do not resolve. -->
     <corretto-crypto.version>2.5.0</corretto-crypto.version>
     <gson.version>2.15.0</gson.version>
     <!-- Of kv-server and kv-cli. It is not managed, so that Spring Boot's modules keep Boot's version. -->
@@ -71,7 +73,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
-    <!-- For tests alone: programs written for etcd have to work on this product. -->
+    <!-- Only for tests, as a real client of etcd. A dependency of 0.8.8 does not resolve. -->
     <jetcd.version>0.8.7</jetcd.version>
 
     <checkstyle.version>14.6.0</checkstyle.version>
@@ -596,7 +598,7 @@
             <artifactId>maven-enforcer-plugin</artifactId>
             <executions>
               <execution>
-                <id>linux</id>
+                <id>platform</id>
                 <inherited>false</inherited>
                 <goals>
                   <goal>enforce</goal>
@@ -607,6 +609,10 @@
                       <name>linux</name>
                       <message>-Pdist needs Linux. To build the programs here, run: mvn -B -DskipTests package</message>
                     </requireOS>
+                    <requireJavaVersion>
+                      <version>[25,26)</version>
+                      <message>-Pdist needs JDK 25, because the launcher's options for the AOT cache exist only there.</message>
+                    </requireJavaVersion>
                   </rules>
                 </configuration>
               </execution>

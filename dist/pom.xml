@@ -18,7 +18,7 @@
     <!-- The container image takes "dir". -->
     <archive.format>tar.gz</archive.format>
     <!-- Java's own tools, too, for somebody who has to look into a running node. -->
-    <runtime.modules>java.base,java.desktop,java.instrument,java.logging,java.management,java.naming,java.xml,jdk.crypto.ec,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</runtime.modules>
+    <runtime.modules>java.base,java.desktop,java.instrument,java.logging,java.management,java.naming,java.xml,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</runtime.modules>
   </properties>
 
   <dependencies>

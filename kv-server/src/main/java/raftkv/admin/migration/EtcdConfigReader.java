@@ -2,7 +2,6 @@ package raftkv.admin.migration;
 
 import static raftkv.admin.migration.EtcdConfig.error;
 
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -167,8 +166,7 @@ public final class EtcdConfigReader {
   }
 
   private static String text(String file) {
-    // On Java 21, the file stream's own readNBytes fails for a pipe. The wrapper's does not.
-    try (InputStream in = new DataInputStream(Files.newInputStream(Path.of(file)))) {
+    try (InputStream in = Files.newInputStream(Path.of(file))) {
       byte[] bytes = in.readNBytes(MAX_FILE_BYTES + 1);
       if (bytes.length > MAX_FILE_BYTES) {
         throw error(file + " is too large for a configuration of etcd");
