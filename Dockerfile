@@ -15,8 +15,8 @@ RUN groupadd --gid 10001 kv \
     && install -d -o kv -g kv /data /certs /secret /archive
 COPY --from=build /src/dist/target/raftkv-*/raftkv-*/ /opt/raftkv/
 ENV PATH=/opt/raftkv/bin:$PATH
-# Class data sharing archives are tied to the jar's path, so they are created in the final image.
-RUN make-archives
+# Does nothing unless the builder has changed the time stamps.
+RUN make-archives --if-missing
 USER kv
 WORKDIR /data
 ENV KV_DATA_DIR=/data KV_LOG_TO=console
