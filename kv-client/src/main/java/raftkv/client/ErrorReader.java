@@ -135,8 +135,8 @@ final class ErrorReader {
 
   /**
    * Whether NOT_APPLIED is certain to hold for earlier calls with the same id too (safety rule
-   * 3.3). That takes a node's word. A node of 1.7.0 gives it for one attempt that it did not
-   * propose, if the id has the form of this client's own.
+   * 3.3). Only a node that has looked at the session can say so. With {@code tracks_attempts}, a
+   * node also says NOT_APPLIED of a single attempt that it has not proposed.
    */
   static boolean coversEarlierCalls(KvException failure) {
     String reason = failure.reason();

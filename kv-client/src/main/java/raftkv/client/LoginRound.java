@@ -110,8 +110,7 @@ final class LoginRound {
   private void onError(ParsedError error) {
     CopyFailure failure = error.failure();
     engine.trace("login: " + failure.reason() + ", " + failure.text());
-    // A cluster below format level 3 has no users.
-    if (failure.text().equals(NOT_ENABLED) || failure.reason().equals(KvException.LEVEL_TOO_LOW)) {
+    if (failure.text().equals(NOT_ENABLED)) {
       succeeded.accept(new Token(""));
     } else if (failure.text().equals(WRONG_PASSWORD)) {
       ParsedError wrong = loginFailed("wrong user name or password");

@@ -263,7 +263,7 @@ class RetryTest {
     assertThat(given.isTransient()).isTrue();
   }
 
-  /** A node of 1.7.0 may say NOT_APPLIED even if it has not looked at the session. */
+  /** A node may say NOT_APPLIED even if it has not looked at the session. */
   @Test
   void refusalThatPrecedesTheSessionIsUnknownForAGivenId() {
     KvClient pinned = fixture.clientForOneRound(1);

@@ -94,7 +94,6 @@ final class Handshake {
         .setAddressIsAdvertised(settings.advertised() != null)
         .setConfigurationIndex(members.configurationIndex())
         .setRequiresAuthentication(requiresAuthentication.getAsBoolean())
-        .setAcceptsTables(true)
         .setClientPort(settings.clientPort())
         .build();
   }

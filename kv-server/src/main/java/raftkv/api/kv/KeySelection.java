@@ -20,9 +20,6 @@ record KeySelection(
     @Nullable ByteString key, @Nullable ByteString prefix, ByteString from, ByteString to) {
   private static final KeyRange ALL = KeyRange.prefix(Bytes.EMPTY);
 
-  /** The inverted range that 1.7.0's client sends together with {@code binary_keys}. */
-  private static final KeySelection GUARD = of(null, null, "1", "0");
-
   /** The selection in the text fields of a request. */
   static KeySelection of(@Nullable String key, @Nullable String prefix, String from, String to) {
     return new KeySelection(
@@ -43,7 +40,7 @@ record KeySelection(
       return this;
     }
     InvalidRequest.unless(
-        isEmpty() || equals(GUARD),
+        isEmpty(),
         "KEYS_AMBIGUOUS",
         "binary_keys",
         "binary_keys cannot be combined with a key, a prefix, from or to");
