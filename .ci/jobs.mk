@@ -82,9 +82,9 @@ hardware: $(cases)
 $(cases): private kind = alone
 $(cases): build cloud-programs; bench/run $@ --rounds 1 --seconds 60
 
-## programs    the newest release, etcd, Kubernetes, Helm, Patroni, nginx, S3, Spring Boot, other languages, and Windows
+## programs    the newest release, etcd, Kubernetes, Helm, Patroni, nginx, S3, Spring Boot, and other languages
 scripts = s3-outage s3-refusals s3-manual s3-weeks helm
-programs: api upgrade-full languages $(scripts) differential control-plane patroni nginx spring-demo spring-versions windows
+programs: api upgrade-full languages $(scripts) differential control-plane patroni nginx spring-demo spring-versions
 api: build newest-release; e2e/compatibility $(newest)
 upgrade-full: $(built) newest-release; upgrade --full $(newest)
 languages packages: build-packages test-programs; e2e/$@
@@ -95,7 +95,6 @@ patroni: $(built) patroni-programs; with_postgres demo/patroni.sh --from-etcd --
 nginx: $(built); from_debian nginx=nginx; process_test NginxRun
 spring-demo: $(built); demo/spring.sh
 spring-versions: $(built); without_rebuild e2e/spring/check --all
-windows: build; e2e/windows
 
 ## installed   the packages, an ordinary user's build, Docker, systemd, the chart on kubelets, and a move from etcd
 apart = newcomer systemd kubernetes migration

@@ -36,7 +36,7 @@ class Part(NamedTuple):
     rounds: int | None = None
 
 
-# Measured by comparing a release with itself: bench/results/cloud-compare.txt.
+# Each noise lies above the ratios that a release has to itself: `bench/run compare --tree RELEASE again=RELEASE`.
 PARTS = {
     "warm": Part(speed.warm, "", {"p50 ms|CPU": Noise(1.2), "s/s": Noise(1.2, is_more_better=True)}),
     "start": Part(

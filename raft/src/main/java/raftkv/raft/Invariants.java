@@ -12,6 +12,9 @@ final class Invariants {
   private long lastCommit;
   private long lastApplied;
 
+  /** The end of the log at the last check. */
+  private @Nullable LogEntry lastChecked;
+
   /**
    * Checks the state, and that no value has fallen that may only rise. The applied index may fall
    * if a snapshot has replaced the state machine.
@@ -20,6 +23,7 @@ final class Invariants {
    */
   void check(RaftNode node, @Nullable SnapshotMeta restored) {
     checkLog(node.log(), node.stable().durableIndex());
+    lastChecked = checkEntries(node.log(), lastChecked);
     checkRole(node);
     if (restored != null) {
       lastApplied = Math.min(lastApplied, restored.lastIncluded().index());
@@ -38,11 +42,24 @@ final class Invariants {
     Check.that(
         log.isCached(Math.max(durableIndex, log.base().index()) + 1),
         "only durable entries are evicted");
+  }
+
+  /**
+   * Checks the cached entries from the last one back to one that was checked before, or else all.
+   * Entries are only appended or cut off, so those before it are unchanged. Returns the last one.
+   */
+  static @Nullable LogEntry checkEntries(RaftLog log, @Nullable LogEntry checked) {
+    LogEntry last = null;
     for (long index = log.lastIndex(); index >= log.firstIndex() && log.isCached(index); index--) {
       LogEntry entry = log.entry(index);
       boolean inPlace = entry.index() == index && entry.term() == log.termAt(index);
       Check.that(inPlace, "entries are at their position");
+      last = last == null ? entry : last;
+      if (entry.equals(checked)) {
+        break;
+      }
     }
+    return last;
   }
 
   private static void checkRole(RaftNode node) {

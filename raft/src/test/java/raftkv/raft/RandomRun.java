@@ -91,6 +91,11 @@ final class RandomRun implements TestCluster.Trace {
       act();
     }
     heal();
+    for (TestNode node : cluster.nodes()) {
+      if (node.isUp()) {
+        Invariants.checkEntries(node.core().log(), null);
+      }
+    }
   }
 
   private long between(long from, long to) {
