@@ -111,7 +111,7 @@
     <test.forks>${test.forks.default}</test.forks>
     <!-- Tests provoke faults, so their output goes to target/*-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <!-- By their tag; profile "long" turns the two around. -->
+    <!-- Selects tests by tag. Profile "long" runs those that are excluded here. -->
     <test.groups/>
     <test.excluded.groups>long,release</test.excluded.groups>
   </properties>
@@ -308,14 +308,14 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- log4j-core ships an annotation processor that warns; nobody here needs one. -->
+            <!-- The build needs no annotation processor, and log4j-core's would warn. -->
             <proc>none</proc>
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <arg>-Werror</arg>
               <arg>${doclint}</arg>
               <arg>${lint.categories}</arg>
-              <!-- Text put together by plain code: the other way makes classes at each start. -->
+              <!-- Concatenate with StringBuilder; invokedynamic slows startup. -->
               <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
           </configuration>
@@ -428,8 +428,8 @@
             </execution>
           </executions>
         </plugin>
-        <!-- One runnable jar beside the module's own: target/<module>.jar. The module's own jar stays
-             what other modules see, so that nobody gets gRPC twice. -->
+        <!-- One runnable jar beside the module's own: target/<module>.jar. Other modules depend on
+             the plain jar, so that they do not get gRPC twice. -->
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-shade-plugin</artifactId>
@@ -455,7 +455,7 @@
                       <exclude>META-INF/NOTICE*</exclude>
                       <exclude>META-INF/DEPENDENCIES</exclude>
                       <exclude>**/module-info.class</exclude>
-                      <!-- Libraries for TLS: this system uses that of Java (NodeTls). -->
+                      <!-- Netty's native TLS is unused; see NodeTls. -->
                       <exclude>META-INF/native/*netty_tcnative*</exclude>
                       <!-- Corretto's provider: its library is in the packages' runtime, and NativeCrypto installs it. -->
                       <exclude>**/libamazonCorrettoCryptoProvider.so</exclude>
@@ -501,7 +501,7 @@
           <configuration>
             <configLocation>${config.directory}/checkstyle.xml</configLocation>
             <propertyExpansion>config.directory=${config.directory}</propertyExpansion>
-            <!-- Named one by one: otherwise generated code is judged too. -->
+            <!-- Listed explicitly, to exclude generated code. -->
             <sourceDirectories>
               <sourceDirectory>${project.build.sourceDirectory}</sourceDirectory>
             </sourceDirectories>
@@ -585,7 +585,7 @@
   </build>
 
   <profiles>
-    <!-- What is installed: see dist. -->
+    <!-- Builds the tarball and the Debian package. -->
     <profile>
       <id>dist</id>
       <modules>
@@ -651,7 +651,7 @@
         <doclint>-Xdoclint:all,-missing</doclint>
         <!-- log4j's classes name annotations that are not on the class path. -->
         <lint.categories>-Xlint:all,-classfile</lint.categories>
-        <!-- Nothing here is to be run. Failsafe does not hear skipTests. -->
+        <!-- Linting runs nothing. Failsafe ignores skipTests. -->
         <skipITs>true</skipITs>
         <maven.shade.skip>true</maven.shade.skip>
         <exec.skip>true</exec.skip>
@@ -697,7 +697,7 @@
                   <id>default-testCompile</id>
                   <configuration>
                     <compilerArgs combine.children="append">
-                      <!-- A test that follows a null fails, which is what tests are for. -->
+                      <!-- A null dereference fails the test anyway. -->
                       <arg>-Xplugin:ErrorProne ${errorprone.flags} -Xep:NullAway:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
                     </compilerArgs>
                   </configuration>

@@ -17,7 +17,7 @@
     <manual.skip>false</manual.skip>
     <!-- The container image takes "dir". -->
     <archive.format>tar.gz</archive.format>
-    <!-- Java's own tools, too, for somebody who has to look into a running node. -->
+    <!-- Includes jcmd and Flight Recorder, for inspecting a running node. -->
     <runtime.modules>java.base,java.desktop,java.instrument,java.logging,java.management,java.naming,java.xml,jdk.httpserver,jdk.jcmd,jdk.jfr,jdk.management,jdk.net,jdk.unsupported</runtime.modules>
   </properties>
 

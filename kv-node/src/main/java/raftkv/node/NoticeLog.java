@@ -42,13 +42,13 @@ final class NoticeLog {
   private boolean ready;
   private String lastWarning = "";
   private long warnedNanos;
-  private long quietUntilNanos = Long.MIN_VALUE;
+  private long nextTimeoutLineNanos = Long.MIN_VALUE;
 
   /**
    * The time until which the line "no leader can ever be elected" is not repeated (safety rule
    * 5.6).
    */
-  private long hopelessUntilNanos = Long.MIN_VALUE;
+  private long nextMajorityLostLineNanos = Long.MIN_VALUE;
 
   NoticeLog(NodeContext context, NodePorts ports) {
     this.context = context;
@@ -76,7 +76,7 @@ final class NoticeLog {
       return;
     }
     String words = NoticeText.of(notice, lastLeader);
-    if (words != null && !isRepetition(notice)) {
+    if (words != null && !throttle(notice)) {
       boolean isLoss =
           notice instanceof Notice.MajorityLost || notice instanceof Notice.EntriesLost;
       Level level = isLoss ? Level.WARN : Level.INFO;
@@ -87,19 +87,19 @@ final class NoticeLog {
   }
 
   /**
-   * Whether a notice repeats a recent one. Without a leader, every election timeout would log the
-   * same line.
+   * Returns true for a notice that repeats a recent one, and otherwise starts its interval. Without
+   * a leader, every election timeout would log the same line.
    */
-  private boolean isRepetition(Notice notice) {
+  private boolean throttle(Notice notice) {
     if (notice instanceof Notice.MajorityLost) {
-      boolean again = context.now() < hopelessUntilNanos;
-      hopelessUntilNanos = again ? hopelessUntilNanos : context.now() + WARNING_NANOS;
+      boolean again = context.now() < nextMajorityLostLineNanos;
+      nextMajorityLostLineNanos = again ? nextMajorityLostLineNanos : context.now() + WARNING_NANOS;
       return again;
     }
-    boolean oneMore = notice instanceof Notice.ElectionTimeout timeout && timeout.leader() == null;
-    boolean repeats = oneMore && context.now() < quietUntilNanos;
-    if (oneMore && !repeats) {
-      quietUntilNanos = context.now() + REPEAT_NANOS;
+    boolean isLeaderlessTimeout = notice instanceof Notice.ElectionTimeout timeout && timeout.leader() == null;
+    boolean repeats = isLeaderlessTimeout && context.now() < nextTimeoutLineNanos;
+    if (isLeaderlessTimeout && !repeats) {
+      nextTimeoutLineNanos = context.now() + REPEAT_NANOS;
     }
     return repeats;
   }
@@ -111,8 +111,8 @@ final class NoticeLog {
     if (leader != null) {
       lastLeader = leader;
       lastLedNanos = context.now();
-      hopelessUntilNanos = Long.MIN_VALUE;
-      quietUntilNanos = Long.MIN_VALUE;
+      nextMajorityLostLineNanos = Long.MIN_VALUE;
+      nextTimeoutLineNanos = Long.MIN_VALUE;
       context.setMissing(List.of());
     }
     if (replayedNanos < 0 && machine.appliedIndex() >= context.state.replayTarget()) {
@@ -148,15 +148,15 @@ final class NoticeLog {
     if (context.raft.leader() != null
         || context.members().otherVoters().isEmpty()
         || context.state.refusal() != null
-        || context.now() < hopelessUntilNanos) {
+        || context.now() < nextMajorityLostLineNanos) {
       return;
     }
     List<NodeId> missing = context.missing();
-    boolean forms = !missing.isEmpty();
-    List<NodeId> named = forms ? missing : context.members().otherVoters();
+    boolean isNewCluster = !missing.isEmpty();
+    List<NodeId> named = isNewCluster ? missing : context.members().otherVoters();
     boolean isOutage = context.clusterId() != null && context.now() - lastLedNanos >= OUTAGE_NANOS;
-    String text = NoticeText.waiting(named, transport::linkState, forms);
-    boolean warns = isOutage && !forms;
+    String text = NoticeText.waiting(named, transport::linkState, isNewCluster);
+    boolean warns = isOutage && !isNewCluster;
     if (warns && text.equals(lastWarning) && context.now() - warnedNanos < WARNING_NANOS) {
       return;
     }

@@ -77,9 +77,9 @@ final class NoticeText {
    * What a node without a leader waits for: those members that it cannot reach, or else their
    * votes.
    *
-   * @param forms whether the cluster is new
+   * @param isNewCluster whether the cluster has yet to form
    */
-  static String waiting(List<NodeId> members, Function<NodeId, String> links, boolean forms) {
+  static String waiting(List<NodeId> members, Function<NodeId, String> links, boolean isNewCluster) {
     StringJoiner absent = new StringJoiner(", ");
     for (NodeId member : members) {
       String link = links.apply(member);
@@ -93,7 +93,7 @@ final class NoticeText {
           + ", but no leader is elected yet";
     }
     String why =
-        forms ? "a new cluster forms when all its members are up" : "no leader can be elected";
+        isNewCluster ? "a new cluster forms when all its members are up" : "no leader can be elected";
     return "waiting for " + absent + ": " + why;
   }
 
