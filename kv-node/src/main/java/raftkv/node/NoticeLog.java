@@ -96,7 +96,8 @@ final class NoticeLog {
       nextMajorityLostLineNanos = again ? nextMajorityLostLineNanos : context.now() + WARNING_NANOS;
       return again;
     }
-    boolean isLeaderlessTimeout = notice instanceof Notice.ElectionTimeout timeout && timeout.leader() == null;
+    boolean isLeaderlessTimeout =
+        notice instanceof Notice.ElectionTimeout timeout && timeout.leader() == null;
     boolean repeats = isLeaderlessTimeout && context.now() < nextTimeoutLineNanos;
     if (isLeaderlessTimeout && !repeats) {
       nextTimeoutLineNanos = context.now() + REPEAT_NANOS;

@@ -79,7 +79,8 @@ final class NoticeText {
    *
    * @param isNewCluster whether the cluster has yet to form
    */
-  static String waiting(List<NodeId> members, Function<NodeId, String> links, boolean isNewCluster) {
+  static String waiting(
+      List<NodeId> members, Function<NodeId, String> links, boolean isNewCluster) {
     StringJoiner absent = new StringJoiner(", ");
     for (NodeId member : members) {
       String link = links.apply(member);
@@ -93,7 +94,9 @@ final class NoticeText {
           + ", but no leader is elected yet";
     }
     String why =
-        isNewCluster ? "a new cluster forms when all its members are up" : "no leader can be elected";
+        isNewCluster
+            ? "a new cluster forms when all its members are up"
+            : "no leader can be elected";
     return "waiting for " + absent + ": " + why;
   }
 

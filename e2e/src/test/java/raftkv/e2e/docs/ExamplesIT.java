@@ -45,7 +45,7 @@ final class ExamplesIT extends ExamplesFixture {
     shell.install("curl");
     List<Job> nodes = startThree(startCommand(ONE_MACHINE));
 
-    shell.replay(block("README#raft-kv/3"));
+    shell.replay(block("README#raft-kv/2"));
     commandLine();
     javaBasics();
     javaTransactions();

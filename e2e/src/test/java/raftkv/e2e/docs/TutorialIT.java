@@ -76,7 +76,7 @@ final class TutorialIT extends ExamplesFixture {
 
   /** Processes stand in for the containers, and curl sends the requests of grpcurl. */
   private void readmeFailover() throws IOException {
-    Block session = again("README#raft-kv/2").only("\\$ .*");
+    Block session = again("README#raft-kv/3").only("\\$ .*");
     String commands =
         session
             .text()
@@ -94,7 +94,7 @@ final class TutorialIT extends ExamplesFixture {
   }
 
   private void readme() throws Exception {
-    shell.replay(again("README#raft-kv/3"));
+    shell.replay(again("README#raft-kv/2"));
     java(again("README#from-java")).run();
   }
 
