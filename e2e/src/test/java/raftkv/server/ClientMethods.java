@@ -43,7 +43,7 @@ final class ClientMethods {
         AuthCalls: grantPermission revokePermission
         ClusterCalls: status health members timeMarks stateHash diagnose prefixUsage top snapshot
         ClusterCalls: followLog backup backup reportBackup transferLeadership finishUpgrade limits
-        ClusterCalls: setLimits forgetClientIds newestChange compact
+        ClusterCalls: setLimits forgetClientIds newestChange compact clients
         LeaseCalls: grant revoke keepAlive info list
         MemberCalls: list add addReplica remove replace promote
         KvClient: history

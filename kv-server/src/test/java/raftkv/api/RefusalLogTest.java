@@ -52,7 +52,7 @@ class RefusalLogTest {
         .contains("the limit is 128; kv-cli limits --txn-ops", "method=etcdserverpb.KV/Txn")
         .containsPattern(" address=.* request_bytes=[0-9]{4} from=\"secret/0\"");
     assertThat(service.logged.getLast())
-        .contains("1572864; kv-cli limits --value-size")
+        .contains("limit 1048576; kv-cli limits --value-size")
         .endsWith(" key=\"large\\x0a\"");
     assertThat(LogFields.withoutKeys(String.join("\n", service.logged)))
         .doesNotContain("secret", "large\\")
