@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import raftkv.client.Keys;
+import raftkv.export.ExportFormat;
 
 /**
- * Builds a JSON object on one line. Members keep their order. Unlike Gson's writer, it escapes DEL
- * and the C1 controls, which a terminal would interpret.
+ * Builds a JSON object on one line. Members keep their order. Unlike Gson's writer, it escapes all
+ * characters that a terminal would interpret.
  */
 public final class Json {
   private static final int TYPICAL_LENGTH = 256;
@@ -103,7 +104,7 @@ public final class Json {
     int plain = 0;
     for (int i = 0; i < value.length(); i++) {
       char c = value.charAt(i);
-      if (c == '"' || c == '\\' || Character.isISOControl(c)) {
+      if (c == '"' || c == '\\' || ExportFormat.isHidden(c)) {
         text.append(value.substring(plain, i)).append('\\');
         plain = i + 1;
         switch (c) {

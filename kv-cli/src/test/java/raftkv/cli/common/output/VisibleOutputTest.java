@@ -56,6 +56,15 @@ class VisibleOutputTest {
   }
 
   @Test
+  void jsonOnATerminalHasOnlyTheEscapesOfJson() {
+    fixture.call("put", "k", TRICKS);
+
+    assertThat(fixture.atTerminal("get", "k", "-o", "json").out())
+        .contains("2J\\u202e\"")
+        .doesNotContain("\\x");
+  }
+
+  @Test
   void valueKeepsItsLinesAndAListHasOneForEach() {
     fixture.call("put", "k", "two\n\tlines" + TRICKS);
 
