@@ -116,7 +116,9 @@ public final class RefusalLog {
     Supplier<String> request =
         () ->
             (" method=" + call.getMethodDescriptor().getFullMethodName())
-                + (client.logged(call.client()) + " request_bytes=" + bytes + LogFields.keys(keys));
+                + client.logged(call.client())
+                + (bytes == 0 && keys == null ? "" : " request_bytes=" + bytes)
+                + LogFields.keys(keys);
     record(call.seen(), client, reason, message, request);
   }
 

@@ -30,7 +30,7 @@ public final class ClientRows {
     List<Row> all = new ArrayList<>();
     responses.forEach((node, each) -> each.getRowsList().forEach(it -> all.add(new Row(node, it))));
     if (request.hasLeaseId()) {
-      return all.stream().min(Comparator.comparing(row -> row.facts.getAgeNanos())).stream()
+      return all.stream().min(Comparator.comparingLong(row -> row.facts.getAgeNanos())).stream()
           .toList();
     }
     return (request.hasWatching() || request.getConnections() ? all.stream() : sums(all))
