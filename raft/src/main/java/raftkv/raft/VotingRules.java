@@ -151,13 +151,14 @@ final class VotingRules {
   }
 
   void onAppend(LogEntry entry) {
-    if (entry.kind() == EntryKind.SETTINGS) {
-      add(entry, null, Membership.of(Settings.decode(entry.body())));
-    } else if (entry.kind() == EntryKind.ADMIT) {
-      Admission admission = Admission.decode(entry.body());
-      add(entry, admission.node(), formed().with(admission));
-    } else if (entry.kind() == EntryKind.CONFIG) {
-      add(entry, null, formed().with(Roster.decode(entry.body())));
+    switch (entry.kind()) {
+      case SETTINGS -> add(entry, null, Membership.of(Settings.decode(entry.body())));
+      case ADMIT -> {
+        Admission admission = Admission.decode(entry.body());
+        add(entry, admission.node(), formed().with(admission));
+      }
+      case CONFIG -> add(entry, null, formed().with(Roster.decode(entry.body())));
+      default -> {}
     }
   }
 

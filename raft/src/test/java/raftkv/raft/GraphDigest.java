@@ -73,31 +73,27 @@ final class GraphDigest {
   }
 
   private void add(Object object) {
-    if (object == null) {
-      put(7);
-    } else if (object instanceof Number number) {
-      put(number.longValue());
-    } else if (object instanceof Boolean bool) {
-      put(bool ? 3 : 5);
-    } else if (object instanceof Enum<?> constant) {
-      put(constant.ordinal());
-    } else if (object instanceof NodeId id) {
-      put(id.value());
-    } else if (object instanceof Bytes || object instanceof String) {
-      put(object.hashCode());
-    } else if (object instanceof LogEntry entry) {
-      put(entry.index() << 20 ^ entry.term() << 4 ^ entry.kind().ordinal());
-      put(entry.encoded().hashCode());
-    } else if (object instanceof Map<?, ?> map) {
-      addMap(map);
-    } else if (object instanceof Collection<?> collection) {
-      put(collection.size());
-      collection.forEach(this::add);
-    } else {
-      if (object instanceof RaftLog log) {
-        addEntries(log);
+    switch (object) {
+      case null -> put(7);
+      case Number number -> put(number.longValue());
+      case Boolean bool -> put(bool ? 3 : 5);
+      case Enum<?> constant -> put(constant.ordinal());
+      case NodeId id -> put(id.value());
+      case Bytes _, String _ -> put(object.hashCode());
+      case LogEntry entry -> {
+        put(entry.index() << 20 ^ entry.term() << 4 ^ entry.kind().ordinal());
+        put(entry.encoded().hashCode());
       }
-      addFields(object);
+      case Map<?, ?> map -> addMap(map);
+      case Collection<?> collection -> {
+        put(collection.size());
+        collection.forEach(this::add);
+      }
+      case RaftLog log -> {
+        addEntries(log);
+        addFields(log);
+      }
+      default -> addFields(object);
     }
   }
 

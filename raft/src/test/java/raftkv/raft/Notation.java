@@ -10,17 +10,17 @@ final class Notation {
   private Notation() {}
 
   static String entry(LogEntry entry) {
-    String what = entry.kind().name().toLowerCase(Locale.ROOT);
-    if (entry.kind() == EntryKind.COMMAND) {
-      what = TestFormat.text(entry.body());
-    } else if (entry.kind() == EntryKind.ADMIT) {
-      what += " " + Admission.decode(entry.body()).node();
-    } else if (entry.kind() == EntryKind.CONFIG) {
-      what +=
-          Roster.decode(entry.body()).members().stream()
-              .map(member -> member.node() + (member.replica() ? "r" : ""))
-              .collect(Collectors.joining(" ", " {", "}"));
-    }
+    String kind = entry.kind().name().toLowerCase(Locale.ROOT);
+    String what =
+        switch (entry.kind()) {
+          case COMMAND -> TestFormat.text(entry.body());
+          case ADMIT -> kind + " " + Admission.decode(entry.body()).node();
+          case CONFIG ->
+              Roster.decode(entry.body()).members().stream()
+                  .map(member -> member.node() + (member.replica() ? "r" : ""))
+                  .collect(Collectors.joining(" ", kind + " {", "}"));
+          default -> kind;
+        };
     return entry.position() + " " + what;
   }
 

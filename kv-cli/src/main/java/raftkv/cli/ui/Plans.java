@@ -76,19 +76,22 @@ final class Plans implements AutoCloseable {
   }
 
   private long resolve(String when, Store.Scope scope) throws InterruptedException {
-    PointInTime point = PointInTime.parse(when, UsageError::new);
-    if (point instanceof PointInTime.Index given) {
-      if (given.index() < 1 || given.index() > scope.index()) {
-        throw new UsageError(when + " is not an index from 1 to " + scope.index() + ".");
-      }
-      return given.index();
-    }
+    return switch (PointInTime.parse(when, UsageError::new)) {
+      case PointInTime.Index(long index) when index >= 1 && index <= scope.index() -> index;
+      case PointInTime.Index _ ->
+          throw new UsageError(when + " is not an index from 1 to " + scope.index() + ".");
+      case PointInTime.Time time -> resolve(when, time, scope);
+    };
+  }
+
+  private long resolve(String when, PointInTime.Time time, Store.Scope scope)
+      throws InterruptedException {
     Timeline times =
         Timeline.load(store.client().cluster(), scope.by().clusterId(), 0, MARKS_TIMEOUT);
-    if (times.isFuture((PointInTime.Time) point)) {
+    if (times.isFuture(time)) {
       throw new UsageError(when + " is in the future.");
     }
-    Timeline.Bounds bounds = times.around((PointInTime.Time) point);
+    Timeline.Bounds bounds = times.around(time);
     Long index = null;
     for (Span span : scope.spans()) {
       index = bounds.select(store.client(), span.keys(), scope.index());

@@ -58,9 +58,14 @@ record Vetting(NodeContext context, StateMachine machine) {
   }
 
   private @Nullable Refusal refusal(NodeId node, String address, Probe probe) {
-    if (!(probe instanceof Probe.Answered found)) {
-      return MemberRefusals.unreachable(node, address, ((Probe.Unanswered) probe).reason());
-    } else if (isForeign(found.clusterId())) {
+    return switch (probe) {
+      case Probe.Answered found -> refusalOfAnswer(node, address, found);
+      case Probe.Unanswered(String reason) -> MemberRefusals.unreachable(node, address, reason);
+    };
+  }
+
+  private @Nullable Refusal refusalOfAnswer(NodeId node, String address, Probe.Answered found) {
+    if (isForeign(found.clusterId())) {
       return MemberRefusals.otherCluster(address, String.valueOf(found.clusterId()));
     } else if (!found.node().equals(node)) {
       return found.clusterId() != null && context.members().isMember(found.node())

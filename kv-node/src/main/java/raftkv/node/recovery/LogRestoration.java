@@ -294,14 +294,13 @@ public final class LogRestoration {
       return;
     }
     arriving = null;
-    if (received instanceof Received.Durable durable) {
-      if (!ended) {
-        finish(new Result.Covered(durable.file()));
-      }
-    } else if (received instanceof Received.Refused refused) {
-      LOG.warn("refused the snapshot from {}: {} {}", arrival.from(), refused.reason(), place());
-    } else if (!ended) {
-      finish(new Result.Failed(((Received.Failed) received).failure()));
+    switch (received) {
+      case Received.Refused refused ->
+          LOG.warn(
+              "refused the snapshot from {}: {} {}", arrival.from(), refused.reason(), place());
+      case Received.Durable _, Received.Failed _ when ended -> {}
+      case Received.Durable(var file) -> finish(new Result.Covered(file));
+      case Received.Failed(var failure) -> finish(new Result.Failed(failure));
     }
   }
 
@@ -350,18 +349,17 @@ public final class LogRestoration {
   }
 
   private String words(@Nullable LogPage said) {
-    if (said == null) {
-      return "has not responded yet";
-    } else if (said instanceof LogPage.Entries some) {
-      return repair.question(some.nextIndex()) == null ? "lacks them too" : "is sending them";
-    } else if (said instanceof LogPage.NoAnchor) {
-      return "has a different log";
-    } else if (said instanceof LogPage.Compacted compacted) {
-      return compacted.snapshot() == null
-          ? "has them only in a snapshot"
-          : "has them in a snapshot, which was requested";
-    }
-    return ((LogPage.Unanswered) said).reason();
+    return switch (said) {
+      case null -> "has not responded yet";
+      case LogPage.Entries(_, long next) ->
+          repair.question(next) == null ? "lacks them too" : "is sending them";
+      case LogPage.NoAnchor _ -> "has a different log";
+      case LogPage.Compacted compacted ->
+          compacted.snapshot() == null
+              ? "has them only in a snapshot"
+              : "has them in a snapshot, which was requested";
+      case LogPage.Unanswered(String reason) -> reason;
+    };
   }
 
   private String place() {

@@ -217,7 +217,8 @@ public final class ClientNetwork {
         reply -> {
           if (reply instanceof Reply.Answered) {
             success.run();
-          } else if (!((Reply.Failed) reply).failure().reason().equals("LEASE_NOT_FOUND")) {
+          } else if (reply instanceof Reply.Failed(_, var why)
+              && !why.reason().equals("LEASE_NOT_FOUND")) {
             timeline.after(10 * Timeline.MILLI, () -> renewAtLast(endpoint, lease, success));
           }
         });

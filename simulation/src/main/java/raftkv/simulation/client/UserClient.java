@@ -130,7 +130,7 @@ final class UserClient {
         reply -> {
           if (reply instanceof Reply.Answered answer) {
             judge(answer.index(), () -> users.access.delivered(reader, range, answer.index()));
-          } else if (DENIALS.contains(((Reply.Failed) reply).failure().reason())) {
+          } else if (reply instanceof Reply.Failed(_, var why) && DENIALS.contains(why.reason())) {
             users.access.refused(reader, range, known);
           }
         });

@@ -46,12 +46,12 @@ public final class WriteBurst {
         command,
         TIMEOUT_NANOS,
         reply -> {
-          if (reply instanceof Reply.Answered answer) {
-            answers.wrote(asked, new Answer.Stored(), answer.index(), null);
-          } else if (((Reply.Failed) reply).failure().outcome() == Outcome.NOT_APPLIED) {
-            answers.refused(asked, null, command);
-          } else {
-            answers.unknown(asked, null);
+          switch (reply) {
+            case Reply.Answered answer ->
+                answers.wrote(asked, new Answer.Stored(), answer.index(), null);
+            case Reply.Failed(_, var why) when why.outcome() == Outcome.NOT_APPLIED ->
+                answers.refused(asked, null, command);
+            case Reply.Failed _ -> answers.unknown(asked, null);
           }
         });
   }
