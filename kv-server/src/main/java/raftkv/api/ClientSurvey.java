@@ -1,9 +1,11 @@
 package raftkv.api;
 
 import com.google.protobuf.ByteString;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -12,6 +14,7 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 import raftkv.identity.ClientConnection;
 import raftkv.identity.ClientConnection.Tally;
 import raftkv.ports.ConnectionLimit;
@@ -31,9 +34,10 @@ public final class ClientSurvey {
   private static final int MAX_ROWS = 1_000;
   private static final int MAX_KEY_BYTES = 128;
   private static final int KEYS_PER_ROW = 3;
+  private static final int BYTES_PER_ITEM = 32;
 
-  /** The streams, watches or rows per slice: about a millisecond. */
-  private static final int SLICE = 512;
+  /** The streams, watches or rows per slice: a millisecond or two, before Java compiles this. */
+  private static final int SLICE = 128;
 
   private static final Comparator<ClientRow.Builder> SMALLEST_FIRST =
       Comparator.comparingInt(ClientRow.Builder::getWatches)
@@ -68,24 +72,24 @@ public final class ClientSurvey {
 
   /** Lists the clients, or their connections. */
   public void clients(boolean byConnection, Consumer<ClientsResponse.Builder> done) {
-    sum(byConnection, all -> scan(all, this::offer, respond(done)));
+    sum(byConnection, all -> scan(all, this::offer, () -> respond(done)));
   }
 
   /** Lists the watches that cover a key. None is current unless this node is. */
   public void watching(byte[] key, boolean isNodeCurrent, Consumer<ClientsResponse.Builder> done) {
     kept = new PriorityQueue<>(Comparator.comparingInt(row -> STATES.indexOf(row.getState())));
     List<Covering> found = new ArrayList<>();
-    Runnable list = () -> scan(found, each -> offer(each.row(isNodeCurrent)), respond(done));
+    Runnable list = () -> scan(found, each -> offer(each.row(isNodeCurrent)), () -> respond(done));
     scan(streams(), call -> findWatches(call, key, found), list);
   }
 
   /** Names the client that has last renewed a lease, if it is known. */
-  public ClientsResponse.Builder lastRenewal(long lease) {
+  public void lastRenewal(long lease, Consumer<ClientsResponse.Builder> done) {
     RecentClients.Renewal last = sources.recent.lastRenewal(lease);
     if (last != null) {
       kept.add(row(last.name(), last.port()).setAgeNanos(ageOf(last.nanos())));
     }
-    return response();
+    respond(done);
   }
 
   /** Sums all rows, unsorted. Streams come first, since they name the users of connections. */
@@ -194,15 +198,21 @@ public final class ClientSurvey {
     return sources.loop.nowNanos() - nanos;
   }
 
-  private Runnable respond(Consumer<ClientsResponse.Builder> done) {
-    return () -> done.accept(response());
-  }
-
-  private ClientsResponse.Builder response() {
-    return ClientsResponse.newBuilder()
-        .addAllRows(
-            kept.stream().sorted(kept.comparator().reversed()).map(row -> row.build()).toList())
-        .setOmittedRows(omitted)
-        .setWindowNanos(sources.recent.windowNanos());
+  private void respond(Consumer<ClientsResponse.Builder> done) {
+    Deque<ClientRow> sorted = new ArrayDeque<>();
+    ClientsResponse.Builder response =
+        ClientsResponse.newBuilder()
+            .setOmittedRows(omitted)
+            .setWindowNanos(sources.recent.windowNanos());
+    ToIntFunction<ClientRow.Builder> build =
+        row -> {
+          sorted.addFirst(row.build());
+          // The message keeps its size, so the last task need not compute it.
+          return 1 + sorted.getFirst().getSerializedSize() / BYTES_PER_ITEM;
+        };
+    scan(
+        Stream.generate(kept::remove).limit(kept.size()).iterator(),
+        build,
+        () -> done.accept(response.addAllRows(sorted)));
   }
 }

@@ -118,7 +118,7 @@ final class ActivityCalls {
     ClientSurvey survey = new ClientSurvey(data.clients);
     switch (request.getQuestionCase()) {
       case CONNECTIONS, QUESTION_NOT_SET -> survey.clients(request.getConnections(), done);
-      case LEASE_ID -> done.accept(survey.lastRenewal(request.getLeaseId()));
+      case LEASE_ID -> survey.lastRenewal(request.getLeaseId(), done);
       case WATCHING ->
           requests.read(
               new ReadRequest(new ReadRequest.Linearizable(), requests.nowNanos() + CONFIRM_NANOS),
