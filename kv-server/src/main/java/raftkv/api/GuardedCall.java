@@ -73,6 +73,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   }
 
   private final MethodDescriptor<Q, A> method;
+  private final Connection connection;
   private final @Nullable StreamControl control;
   private final EventLoop loop;
   private final Shedding shedding;
@@ -80,6 +81,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   private final Context context = Context.current().withValue(CURRENT, this);
   private Credentials credentials = Credentials.NONE;
   private String agent = "";
+  private @Nullable ClientName name;
   private @Nullable Subscription subscription;
   private @Nullable Gate gate;
   private @Nullable Allowance allowance;
@@ -103,6 +105,8 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
       Shedding shedding) {
     super((ServerCall<Q, A>) call);
     this.method = method;
+    this.connection =
+        Check.present(call.getAttributes().get(CONNECTION), "a call's transport is ready");
     this.streaming = !method.getType().serverSendsOneMessage();
     this.control = control;
     this.loop = loop;
@@ -124,7 +128,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   }
 
   ClientConnection seen() {
-    return connection().seen();
+    return connection.seen();
   }
 
   /** Notes the user agent, for this call and its connection. */
@@ -137,8 +141,11 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   /** The caller's name. Until its token is verified, it has its connection's only user, if any. */
   ClientName name() {
     String user = noteUser();
-    boolean mayGuess = user.isEmpty() && !seen().hasSeveralUsers;
-    return new ClientName(mayGuess ? seen().user : user, client().host(), agent);
+    String shown = user.isEmpty() && !seen().hasSeveralUsers ? seen().user : user;
+    if (name == null || !name.user().equals(shown)) {
+      name = new ClientName(shown, client().host(), agent);
+    }
+    return name;
   }
 
   private String noteUser() {
@@ -166,7 +173,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
 
   /** Who has opened the call's connection. */
   CallerIdentity caller(CallerIdentity.Lookup connections) {
-    CallerIdentity known = connection().caller();
+    CallerIdentity known = connection.caller();
     return known == null ? GuardedMethods.callerOf(getAttributes(), connections) : known;
   }
 
@@ -275,7 +282,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
   public Allowance allowance() {
     Allowance own = allowance;
     if (own == null) {
-      own = (streaming ? connection().streams() : connection().calls()).open(this::reset);
+      own = (streaming ? connection.streams() : connection.calls()).open(this::reset);
       allowance = own;
       onProgress(own::progress);
       if (streaming) {
@@ -288,11 +295,7 @@ public final class GuardedCall<Q, A> extends AbortableCall<Q, A> {
 
   /** Opens a further allowance, for one of many requests on a stream. The caller closes it. */
   public Allowance openAllowance() {
-    return connection().calls().open(this::reset);
-  }
-
-  private Connection connection() {
-    return Check.present(getAttributes().get(CONNECTION), "a call's transport is ready");
+    return connection.calls().open(this::reset);
   }
 
   /** Sets what runs when the client has consumed data. */

@@ -48,14 +48,13 @@ public final class RecentClients {
     this.current = new Period(previous.startNanos);
   }
 
-  /** Records that the caller has renewed a lease. */
+  /** Records that the caller has renewed a lease, at the time of its last request. */
   public void renewed(GuardedCall<?, ?> call, long lease) {
     call.seen().tally.renewals++;
-    renewed(call.name(), call.client().port(), lease);
+    renewed(call.name(), call.client().port(), lease, call.seen().lastRequestNanos);
   }
 
-  void renewed(ClientName client, int port, long lease) {
-    long now = loop.nowNanos();
+  void renewed(ClientName client, int port, long lease, long now) {
     Entry entry = entryOf(client, now);
     entry.tally.renewals++;
     if (current.leases.put(lease, new Renewal(entry.name, port, now)) == null) {

@@ -15,7 +15,7 @@ class RecentClientsTest {
   void fullTablesForgetTheOldestAndSayHowFarTheyReach() {
     for (int i = 1; i <= 100_000; i++) {
       loop.elapsedNanos = i;
-      recent.renewed(APP, 1, i);
+      recent.renewed(APP, 1, i, loop.nowNanos());
       recent.refused(new ClientName("", "host" + i, "a".repeat(100)), "OVERLOADED");
       assertThat(recent.heapBytes()).isLessThan(MAX_BYTES + 2_000);
     }
@@ -29,10 +29,10 @@ class RecentClientsTest {
 
   @Test
   void renewingTheSameLeaseTakesNoMoreMemory() {
-    recent.renewed(APP, 1, 7);
+    recent.renewed(APP, 1, 7, loop.nowNanos());
     long once = recent.heapBytes();
 
-    recent.renewed(APP, 2, 7);
+    recent.renewed(APP, 2, 7, loop.nowNanos());
 
     assertThat(recent.heapBytes()).isEqualTo(once).isPositive();
     assertThat(recent.lastRenewal(7)).extracting(RecentClients.Renewal::port).isEqualTo(2);
@@ -40,7 +40,7 @@ class RecentClientsTest {
 
   @Test
   void aClientThatHasLeftIsForgottenAfterTwoPeriods() {
-    recent.renewed(APP, 1, 7);
+    recent.renewed(APP, 1, 7, loop.nowNanos());
 
     loop.elapsedNanos = RecentClients.PERIOD_NANOS;
     assertThat(recent.entries()).hasSize(1);
