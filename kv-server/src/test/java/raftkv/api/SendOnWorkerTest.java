@@ -3,6 +3,7 @@ package raftkv.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.ByteStreams;
+import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Drainable;
@@ -13,6 +14,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerTransportFilter;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.ClientCalls;
@@ -32,6 +34,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import raftkv.identity.ClientConnection;
 import raftkv.net.NettyLoop;
 import raftkv.ports.StreamControl;
 import raftkv.raft.Bytes;
@@ -60,7 +63,8 @@ class SendOnWorkerTest {
     var service =
         ServerServiceDefinition.builder("test").addMethod(method, (call, headers) -> respond(call));
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    Server server = netty.server(address).get().addService(service.build()).build().start();
+    var builder = netty.server(address).get().addTransportFilter(new WithoutBudget());
+    Server server = builder.addService(service.build()).build().start();
     ManagedChannel channel =
         NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
     try {
@@ -104,6 +108,15 @@ class SendOnWorkerTest {
             () -> call.close(Status.OK, new Metadata()));
       }
     };
+  }
+
+  /** The call reserves no memory, so its connection needs no shares. */
+  private static final class WithoutBudget extends ServerTransportFilter {
+    @Override
+    public Attributes transportReady(Attributes transport) {
+      var connection = new GuardedCall.Connection(new ClientConnection(null, 0), null, null, null);
+      return transport.toBuilder().set(GuardedCall.CONNECTION, connection).build();
+    }
   }
 
   private record Counted(StreamControl stream, AtomicInteger flushes) implements StreamControl {
