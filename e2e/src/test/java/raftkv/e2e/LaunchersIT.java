@@ -281,12 +281,14 @@ class LaunchersIT {
   /** Only the build for the long tests makes archives. */
   @Test
   @Tag("long")
-  void archiveIsUsedOnlyWithItsOwnJar() throws IOException {
+  void archiveIsUsedWhileItsJarKeepsItsTimeStamp() throws IOException {
     for (String program : List.of("kv-cli", "kv-server")) {
-      Path copy = copied(program, directory.resolve(program + " copy"));
+      Path home = directory.resolve(program + " copy");
+      Path copy = copied(program, home);
+      assertThat(javaArguments(copy, Map.of())).anyMatch(LaunchersIT::isArchive);
 
-      assertThat(javaArguments(Installation.launcher(program), Map.of()))
-          .anyMatch(LaunchersIT::isArchive);
+      changeTimeStamp(program, home);
+
       assertThat(javaArguments(copy, Map.of())).isNotEmpty().noneMatch(LaunchersIT::isArchive);
     }
   }
@@ -353,6 +355,8 @@ class LaunchersIT {
     Path home = directory.resolve("a path");
     copied("kv-server", home);
     Path makes = copied("kv-cli", home).resolveSibling("make-archives");
+    changeTimeStamp("kv-server", home);
+    changeTimeStamp("kv-cli", home);
     Path temporary = Files.createDirectory(directory.resolve("temporary"));
     Map<String, String> environment =
         Map.of("TMPDIR", temporary.toString(), "KV_ENDPOINTS", "localhost:1", "KV_OUTPUT", "none");
@@ -568,6 +572,11 @@ class LaunchersIT {
     copy(Installation.home().resolve("bin"), to.resolve("bin"));
     copy(Installation.home().resolve(program).resolve("target"), to.resolve("lib"));
     return to.resolve("bin").resolve(program);
+  }
+
+  private static void changeTimeStamp(String program, Path home) throws IOException {
+    Path jar = home.resolve("lib/" + program + ".jar");
+    Files.setLastModifiedTime(jar, FileTime.fromMillis(1_000_000_000_000L));
   }
 
   private static void copy(Path from, Path to) throws IOException {
