@@ -389,6 +389,7 @@ class LaunchersIT {
   void failedArchiveGivesOneWarningAndNoError() throws IOException {
     copied("kv-server", directory.resolve("copy"));
     Path copy = copied("kv-cli", directory.resolve("copy"));
+    changeTimeStamp("kv-cli", directory.resolve("copy"));
     Files.writeString(telling.resolve("bin/java"), "#!/bin/sh\necho no >&2\nexit 1\n");
 
     Program made =
