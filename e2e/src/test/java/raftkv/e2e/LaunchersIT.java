@@ -575,9 +575,13 @@ class LaunchersIT {
     return to.resolve("bin").resolve(program);
   }
 
+  /** Gives the jar and its archive the same new time stamp, as reproducible image builds do. */
   private static void changeTimeStamp(String program, Path home) throws IOException {
-    Path jar = home.resolve("lib/" + program + ".jar");
-    Files.setLastModifiedTime(jar, FileTime.fromMillis(1_000_000_000_000L));
+    try (var files = Files.newDirectoryStream(home.resolve("lib"), program + "*.{jar,jsa}")) {
+      for (Path file : files) {
+        Files.setLastModifiedTime(file, FileTime.fromMillis(1_000_000_000_000L));
+      }
+    }
   }
 
   private static void copy(Path from, Path to) throws IOException {
