@@ -16,7 +16,6 @@ import raftkv.raft.Notice;
 final class NoticeText {
   private NoticeText() {}
 
-  // Kept whole: a table from notice to text, one row each.
   /** Returns the line without node and term, or null if the notice is not logged. */
   // Kept whole: one table, in which a missing notice fails to compile.
   static @Nullable String of(Notice notice, @Nullable NodeId knownLeader) {

@@ -73,11 +73,14 @@ public final class RetryingClient {
             put,
             timeoutNanos,
             reply -> {
-              if (reply instanceof Reply.Answered) {
-                applied = sent;
-                appliedNanos = sinceNanos;
-              } else if (isRetry && checker.areAllRightSince(sinceNanos)) {
-                checkRefusal(sent, (Reply.Failed) reply);
+              switch (reply) {
+                case Reply.Answered _ -> {
+                  applied = sent;
+                  appliedNanos = sinceNanos;
+                }
+                case Reply.Failed failed when isRetry && checker.areAllRightSince(sinceNanos) ->
+                    checkRefusal(sent, failed);
+                case Reply.Failed _ -> {}
               }
             });
   }

@@ -38,7 +38,11 @@ public final class CommandText {
 
   /** Returns the key or the prefix of a range that has no bounds. */
   public static String keyOrPrefix(KeyRange keys) {
-    return keys instanceof KeyRange.Key one ? one.key() : ((KeyRange.Prefix) keys).prefix();
+    return switch (keys) {
+      case KeyRange.Key(String key) -> key;
+      case KeyRange.Prefix(String prefix) -> prefix;
+      case KeyRange.Between _ -> throw new IllegalArgumentException("has bounds: " + keys);
+    };
   }
 
   /** Returns an option with its value, which may itself look like an option. */
