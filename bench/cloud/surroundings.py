@@ -183,6 +183,9 @@ class Surroundings:
         self.dns_down = group("DNS down", first, java_without_dns_cache(first))
         self.dns_slow = group("DNS slow", second, java_without_dns_cache(second))
         self.thin = group(f"{THIN_MBIT} Mbit/s", third, with_hosts)
+        # A cold JVM can take over 300 ms to connect, and kv-client then tries the next record.
+        self.thin.open([f"kv1.test:{PORT}"])
+        self.thin.close(time.monotonic())
         # kv-client repeats a put whose connection was cut. So only this client shows whether a stop cuts one.
         self.thin_go = group(f"{THIN_MBIT} Mbit/s, Go", fourth, [GO_CLIENT])
 
