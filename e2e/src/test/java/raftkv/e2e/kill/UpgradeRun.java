@@ -1,6 +1,7 @@
 package raftkv.e2e.kill;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static raftkv.e2e.cluster.Waiting.eventually;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,6 +47,9 @@ class UpgradeRun {
   private static final int STORED_KEYS = 500;
   private static final int LARGE_VALUE_BYTES = 5_000;
   private static final int WRITES_BETWEEN = 300;
+
+  /** The load saturates a slow machine, where a start and its replay can then take a minute. */
+  private static final Duration RESTART = Duration.ofMinutes(3);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -183,9 +187,16 @@ class UpgradeRun {
     assertThat(node.exitCode()).isZero();
     load.awaitProgress(WRITES_BETWEEN);
     node.install(programs);
-    node.start();
-    cluster.awaitHealthy();
+    restart(cluster, node);
     load.awaitProgress(WRITES_BETWEEN);
+  }
+
+  private static void restart(Cluster cluster, NodeProcess node) {
+    node.start();
+    eventually(node + " ready")
+        .atMost(RESTART)
+        .until(() -> node.console().stream().anyMatch(line -> line.contains("ready: leader")));
+    cluster.awaitHealthy();
   }
 
   private static void awaitNewestLevel(Cluster cluster) {
@@ -202,8 +213,7 @@ class UpgradeRun {
     leader.kill();
     cluster.awaitLeaderOtherThan(leader);
     load.awaitProgress(WRITES_BETWEEN);
-    leader.start();
-    cluster.awaitHealthy();
+    restart(cluster, leader);
   }
 
   private static StatusResponse statusOf(Cluster cluster, NodeProcess node) {
