@@ -148,10 +148,10 @@ class Driver:
                     log.write(line)
         self.responses.put(False)
 
-    def ask(self, *words: object) -> None:
+    def ask(self, *words: object, timeout: float = 60) -> None:
         print(*words, file=self.process.stdin, flush=True)
         with contextlib.suppress(queue.Empty):
-            if self.responses.get(timeout=60):
+            if self.responses.get(timeout=timeout):
                 return
         raise RuntimeError(f"the client ended or hung in {words}; see the logs beside {self.log}")
 

@@ -169,7 +169,8 @@ def go(
             driver.ask("user", user, PASSWORD)
         # etcd has one JSON API.
         own_name = "v3" if name == "v1" and rival.is_etcd else name
-        driver.ask("prepare", rival.endpoints(only_leader), own_name, number, *rival.data)
+        # On a slow machine, etcd needs over a minute for the changes of far-past.
+        driver.ask("prepare", rival.endpoints(only_leader), own_name, number, *rival.data, timeout=300)
         return rival.timer(driver, in_flight)
 
     return prepare
