@@ -55,7 +55,7 @@ def heading(session: Session) -> str:
 
 
 def published(session: Session) -> str:
-    """Every published figure, in about 70 minutes beside etcd. Writes all.txt and timeline.svg. --only names cases."""
+    """Every published figure, in about 90 minutes beside etcd. Writes all.txt and timeline.svg. --only names cases."""
     began, sections = time.monotonic(), [heading(session)]
     session.install_tarballs()
     for name in session.chosen(PARTS):
