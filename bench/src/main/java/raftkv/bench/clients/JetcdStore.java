@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class JetcdStore implements Store {
   private static final long CALL_TIMEOUT_SECONDS = 5;
 
+  /** The first call also loads jetcd's classes and TLS, which takes long on a slow machine. */
+  private static final long SETUP_TIMEOUT_SECONDS = 30;
+
   private final Client client;
 
   JetcdStore(String endpoints, @Nullable File certificates) throws SSLException {
@@ -58,7 +61,8 @@ final class JetcdStore implements Store {
 
   @Override
   public String lock(String name, Runnable onLost) throws Exception {
-    long lease = await(client.getLeaseClient().grant(LOCK_TTL.toSeconds())).getID();
+    var granted = client.getLeaseClient().grant(LOCK_TTL.toSeconds());
+    long lease = granted.get(SETUP_TIMEOUT_SECONDS, TimeUnit.SECONDS).getID();
     client
         .getLeaseClient()
         .keepAlive(
